@@ -1,8 +1,11 @@
-//! What a payment costs that leaves its shard, and what each further hop costs, beside a payment that stays.
+//! What a payment costs that leaves its shard, and what each further hop costs, beside a payment
+//! that stays.
 //!
-//! Three shards of a network of 81 run: the payers', the payees', and the relay between them. In alternating rounds, all payments stay in the
-//! payers' shard, or two thirds of them cross. One full batch is in flight at a time. A round counts the CPU time of all replicas until the last
-//! credit is indexed, less what they use when they are idle. So headers and acknowledgements count as costs of crossing.
+//! Three shards of a network of 81 run: the payers', the payees', and the relay between them. In
+//! alternating rounds, all payments stay in the payers' shard, or two thirds of them cross. One
+//! full batch is in flight at a time. A round counts the CPU time of all replicas until the last
+//! credit is indexed, less what they use when they are idle. So headers and acknowledgements count
+//! as costs of crossing.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -16,7 +19,9 @@ use smt_api::schema::{self, ByAddress, Empty, WaitFor};
 use smt_genesis::{Shape, load_account};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
-use smt_types::{Address, Amount, Canonical as _, Domain, NetworkId, Payment, Seq, ShardAddress, hash};
+use smt_types::{
+    Address, Amount, Canonical as _, Domain, NetworkId, Payment, Seq, ShardAddress, hash,
+};
 
 use crate::measure::procfs::Reading;
 use crate::measure::quantile;
@@ -113,7 +118,9 @@ pub fn run(options: &Options) -> Result<()> {
         );
         pairs.extend((number > 0).then_some(pair));
     }
-    let spread = |of: fn(&Costs) -> f64| [0.5, 0.0, 0.999].map(|at| quantile(pairs.iter().map(of).collect(), at));
+    let spread = |of: fn(&Costs) -> f64| {
+        [0.5, 0.0, 0.999].map(|at| quantile(pairs.iter().map(of).collect(), at))
+    };
     let print_time = |name: &str, of| {
         let [median, least, most] = spread(of);
         println!("  {name:38} {median:5.1} µs ({least:.1} to {most:.1})");
@@ -124,7 +131,8 @@ pub fn run(options: &Options) -> Result<()> {
         println!("  {name:38} {median:5.3} ({least:.3} to {most:.3}; bound {bound:.2}): {verdict}");
     };
     println!(
-        "CPU time of a shard's three replicas in batches of {BATCH}: the median of {} pairs, and their range",
+        "CPU time of a shard's three replicas in batches of {BATCH}: the median of {} pairs, and \
+         their range",
         options.pairs
     );
     print_time("a payment that stays", |costs| costs.local);
@@ -143,17 +151,22 @@ impl Route {
         eprintln!("founding 81 shards, and starting {}", ROUTE.join(", "));
         let shape = Shape { accounts: BATCH, balance: 1_000_000, ..Shape::new(81, 3, 1, 1_000) };
         let spec = Spec { node, shape, layout: Layout::Processes, genesis_flags: "" };
-        // Under a steady load, the allocator keeps its memory. Between two rounds it would return it, and pay for fetching it again.
+        // Under a steady load, the allocator keeps its memory. Between two rounds it would return
+        // it, and pay for fetching it again.
         let keep = ["env", "MIMALLOC_PURGE_DELAY=-1"].map(OsString::from);
-        let processes =
-            Processes::start_shards(&spec, &shards, dir, &|words| keep.iter().cloned().chain(words).collect())?;
+        let processes = Processes::start_shards(&spec, &shards, dir, &|words| {
+            keep.iter().cloned().chain(words).collect()
+        })?;
         let all = processes.endpoints();
-        let endpoints = [all.first(), all.last()].map(|endpoint| endpoint.map(|endpoint| client(endpoint.rpc)));
+        let endpoints =
+            [all.first(), all.last()].map(|endpoint| endpoint.map(|endpoint| client(endpoint.rpc)));
         let [Some(first), Some(last)] = endpoints else { anyhow::bail!("no endpoints") };
         let network = NetworkId(first.call::<GetNodeInfo>(&Empty {})?.network);
         let payers = (0..BATCH).into_par_iter().map(|index| load_account(1, from, index)).collect();
-        let addresses = (0u32..).map(|number| Address(hash::hash_of(Domain::DevelopmentSeed, &number).0));
-        let payees = [from, to].map(|shard| addresses.clone().filter(|it| shard.contains(it)).take(PAYEES).collect());
+        let addresses =
+            (0u32..).map(|number| Address(hash::hash_of(Domain::DevelopmentSeed, &number).0));
+        let payees = [from, to]
+            .map(|shard| addresses.clone().filter(|it| shard.contains(it)).take(PAYEES).collect());
         Ok(Route { processes, network, endpoints: [first, last], payers, payees, seq: 0 })
     }
 
@@ -169,26 +182,40 @@ impl Route {
             cores.iter_mut().zip(idle).for_each(|(busy, idle)| *busy -= idle);
             anyhow::Ok(cores.map(|cores| cores * seconds * 1e6 / payments))
         };
-        let ([local, ..], [payers, relay, payees]) = (us_per_payment(false)?, us_per_payment(true)?);
-        Ok(Costs { local, payer: (payers - local) / CROSSING, payee: payees / CROSSING, hop: relay / CROSSING })
+        let ([local, ..], [payers, relay, payees]) =
+            (us_per_payment(false)?, us_per_payment(true)?);
+        Ok(Costs {
+            local,
+            payer: (payers - local) / CROSSING,
+            payee: payees / CROSSING,
+            hop: relay / CROSSING,
+        })
     }
 
-    /// Makes a round of payments. Returns the cores that each shard has used until they were indexed, and for how many seconds.
+    /// Makes a round of payments. Returns the cores that each shard has used until they were
+    /// indexed, and for how many seconds.
     fn round(&mut self, batches: u16, crosses: bool) -> Result<([f64; 3], f64)> {
         let seqs = self.seq..self.seq.saturating_add(batches.into());
         self.seq = seqs.end;
         let sign = |seq: u64| {
             let pay = |(index, payer): (usize, &SecretKey)| {
                 let payees = self.payees.get(usize::from(crosses && !index.is_multiple_of(3)))?;
-                let payee =
-                    payees.get(usize::try_from(seq).ok()?.wrapping_mul(BATCH as usize).wrapping_add(index) % PAYEES)?;
-                Some(Payment::new(self.network, payer.public(), Seq(seq), *payee, Amount(1)).sign(payer))
+                let payee = payees.get(
+                    usize::try_from(seq).ok()?.wrapping_mul(BATCH as usize).wrapping_add(index)
+                        % PAYEES,
+                )?;
+                Some(
+                    Payment::new(self.network, payer.public(), Seq(seq), *payee, Amount(1))
+                        .sign(payer),
+                )
             };
             self.payers.iter().enumerate().filter_map(pay).collect::<Vec<_>>()
         };
         let batches: Vec<_> = seqs.into_par_iter().map(sign).collect();
-        let last = batches.last().and_then(|batch| batch.last()).context("no payments")?.payment.payee;
-        let paid = batches.iter().flatten().filter(|signed| signed.payment.payee == last).count() as u64;
+        let last =
+            batches.last().and_then(|batch| batch.last()).context("no payments")?.payment.payee;
+        let paid =
+            batches.iter().flatten().filter(|signed| signed.payment.payee == last).count() as u64;
         let [gateway, far] = &self.endpoints;
         let balance = || {
             let account = if crosses { far } else { gateway }
@@ -199,14 +226,20 @@ impl Route {
         self.cores(|| {
             for batch in &batches {
                 let payments = batch.iter().map(|signed| signed.to_bytes().into()).collect();
-                let request =
-                    schema::SubmitTransactions { payments, wait: Some(WaitFor::Certified), timeout_ms: Some(60_000) };
+                let request = schema::SubmitTransactions {
+                    payments,
+                    wait: Some(WaitFor::Certified),
+                    timeout_ms: Some(60_000),
+                };
                 let outcomes = gateway.call::<SubmitTransactions>(&request)?.outcomes;
                 outcomes.into_iter().try_for_each(|outcome| outcome.into_result().map(drop))?;
             }
             let sent = Instant::now();
             while balance() < wanted {
-                ensure!(sent.elapsed() < Duration::from_secs(60), "the last payment has not arrived within a minute");
+                ensure!(
+                    sent.elapsed() < Duration::from_secs(60),
+                    "the last payment has not arrived within a minute"
+                );
                 std::thread::sleep(Duration::from_millis(250));
             }
             std::thread::sleep(INDEXING);
@@ -214,13 +247,24 @@ impl Route {
         })
     }
 
-    /// The cores that the replicas of each shard use during some work, and how many seconds that takes.
+    /// The cores that the replicas of each shard use during some work, and how many seconds that
+    /// takes.
     fn cores(&self, work: impl FnOnce() -> Result<()>) -> Result<([f64; 3], f64)> {
-        let read = || self.processes.pids().into_iter().map(|(_, pid)| Reading::of(pid)).collect::<Result<Vec<_>, _>>();
+        let read = || {
+            self.processes
+                .pids()
+                .into_iter()
+                .map(|(_, pid)| Reading::of(pid))
+                .collect::<Result<Vec<_>, _>>()
+        };
         let (before, started) = (read()?, Instant::now());
         work()?;
         let (after, seconds) = (read()?, started.elapsed().as_secs_f64());
-        let used: Vec<f64> = after.iter().zip(&before).map(|(now, then)| now.cpu_since(then).as_secs_f64()).collect();
+        let used: Vec<f64> = after
+            .iter()
+            .zip(&before)
+            .map(|(now, then)| now.cpu_since(then).as_secs_f64())
+            .collect();
         let mut shards = used.chunks(3).map(|replicas| replicas.iter().sum::<f64>() / seconds);
         Ok(([(); 3].map(|()| shards.next().unwrap_or(0.0)), seconds))
     }

@@ -1,7 +1,9 @@
-//! Three replica processes with public limits under all attacks at once, beside payments, a chat, a shielded pool and a new replica that fetches
-//! the state. Strangers also attack a follower, whose honest client must be served all the same.
+//! Three replica processes with public limits under all attacks at once, beside payments, a chat, a
+//! shielded pool and a new replica that fetches the state. Strangers also attack a follower, whose
+//! honest client must be served all the same.
 //!
-//! The attackers get gas for as long as the honest users work. Then they go on without refills, and the shard must become idle.
+//! The attackers get gas for as long as the honest users work. Then they go on without refills, and
+//! the shard must become idle.
 //!
 //! With `--steady` nobody attacks, and the run shows whether memory and disk stay flat under load.
 
@@ -46,11 +48,13 @@ use usage::{BudgetUse, Usage, growth};
 use user::{User, join};
 use victim::Victim;
 
-/// Accounts that pay. Those behind them belong to the owner of the honest objects and the attackers, and later ones have no money.
+/// Accounts that pay. Those behind them belong to the owner of the honest objects and the
+/// attackers, and later ones have no money.
 const PAYERS: u32 = 20_000;
 const FUNDED: u32 = PAYERS + 32;
 
-/// Attackers crowd the first one. The sequencer can hardly tell the second from the attackers' new objects.
+/// Attackers crowd the first one. The sequencer can hardly tell the second from the attackers' new
+/// objects.
 const CHATS: [&str; 3] = [
     "members of a crowded chat",
     "a member of a chat whose first post comes with the attacks",
@@ -85,16 +89,20 @@ const STEADY_RETAIN_BYTES: u64 = 128 << 20;
 /// Flags of `smt-bench hostile`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Options {
-    /// A smoke test of some seconds at a low rate, in which latencies, idleness and growth are not judged.
+    /// A smoke test of some seconds at a low rate, in which latencies, idleness and growth are not
+    /// judged.
     #[arg(long)]
     pub short: bool,
-    /// No attacks: payments and operations at a steady rate with epochs of 200 ms, to see whether memory and disk stay flat.
+    /// No attacks: payments and operations at a steady rate with epochs of 200 ms, to see whether
+    /// memory and disk stay flat.
     #[arg(long)]
     pub steady: bool,
-    /// Seconds of honest work, during which the attackers get gas [default: 90, with --steady 1200, with --short 8].
+    /// Seconds of honest work, during which the attackers get gas [default: 90, with --steady 1200,
+    /// with --short 8].
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u32).range(4..86_400))]
     pub duration: Option<u32>,
-    /// Payments a second [default: a quarter of the highest rate, with --steady 1000, with --short 100].
+    /// Payments a second [default: a quarter of the highest rate, with --steady 1000, with --short
+    /// 100].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub rate: Option<u32>,
     /// The smt-node program [default: beside this one].
@@ -166,7 +174,8 @@ struct Attacked {
     /// Their gas and fees, in base units.
     spent_per_minute: f64,
     answers: Answers,
-    /// When the last measurement of the budget began, counted from the last refill, and the share that was used in it.
+    /// When the last measurement of the budget began, counted from the last refill, and the share
+    /// that was used in it.
     idle_after_s: f64,
     idle_share: f64,
     /// The keys and objects that pay for attacks, and those of them that have run dry in the end.
@@ -175,15 +184,27 @@ struct Attacked {
 }
 
 impl Bench<'_> {
-    fn start<'a>(options: &'a Options, node: PathBuf, dir: &Path) -> Result<(Bench<'a>, Processes)> {
+    fn start<'a>(
+        options: &'a Options,
+        node: PathBuf,
+        dir: &Path,
+    ) -> Result<(Bench<'a>, Processes)> {
         let shape = Shape::new(1, 3, 1, if options.steady { 200 } else { 1_000 });
         let shape = Shape { accounts: FUNDED, balance: 1 << 44, public_limits: true, ..shape };
-        // Clients that do not come through the proxy share the loopback address, and so its connections.
+        // Clients that do not come through the proxy share the loopback address, and so its
+        // connections.
         let settings = dir.join("settings.toml");
         std::fs::create_dir_all(dir)?;
-        std::fs::write(&settings, format!("[rpc]\nconnections_per_address_max = 256\nproxies = [\"{PROXY}\"]\n"))?;
-        let flags =
-            ["--retain-bytes".into(), options.retain_bytes().to_string().into(), "--config".into(), settings.into()];
+        std::fs::write(
+            &settings,
+            format!("[rpc]\nconnections_per_address_max = 256\nproxies = [\"{PROXY}\"]\n"),
+        )?;
+        let flags = [
+            "--retain-bytes".into(),
+            options.retain_bytes().to_string().into(),
+            "--config".into(),
+            settings.into(),
+        ];
         let spec = Spec { node, shape, layout: Layout::Processes, genesis_flags: "" };
         let processes = Processes::start(&spec, dir, &|words| [words, flags.to_vec()].concat())?;
         let genesis = Target::of(&processes)?.genesis;
@@ -191,19 +212,21 @@ impl Bench<'_> {
         let home = Home { program: spec.node, dir: dir.to_owned() };
         let state = |((_, pid), replica)| (pid, home.state(format!("root/{replica}")));
         let replicas = processes.pids().into_iter().zip(0..3).map(state).collect();
-        let victim = Victim { genesis, shard: ShardAddress::ROOT, endpoints, first_account: PAYERS };
+        let victim =
+            Victim { genesis, shard: ShardAddress::ROOT, endpoints, first_account: PAYERS };
         Ok((Bench { options, home, replicas, victim }, processes))
     }
 
     /// Runs `smt-bench tps` with these flags.
     fn pay(&self, flags: &str) -> Result<Outcome> {
-        let endpoints: Vec<String> = self.victim.endpoints.iter().map(ToString::to_string).collect();
+        let endpoints: Vec<String> =
+            self.victim.endpoints.iter().map(ToString::to_string).collect();
         let endpoints = endpoints.join(",");
         let few = self.options.rate.unwrap_or(SHORT_RATE).saturating_mul(5).min(PAYERS);
         let payers = if self.options.short { few } else { PAYERS };
         let line = format!("tps --short --accounts {payers} --endpoints {endpoints} {flags}");
-        let matches =
-            load::options::Options::augment_args(clap::Command::new("tps")).try_get_matches_from(line.split(' '))?;
+        let matches = load::options::Options::augment_args(clap::Command::new("tps"))
+            .try_get_matches_from(line.split(' '))?;
         let mut options = load::options::Options::from_arg_matches(&matches)?;
         options.access.genesis = Some(self.home.path("net/genesis.bin"));
         // The receipts of the last seconds: the replicas soon delete older ones.
@@ -228,8 +251,12 @@ impl Bench<'_> {
     /// Starts a follower that takes this machine for a proxy. Returns it with its endpoint.
     fn follower(&self, name: &str, patience: Duration) -> Result<(Process, String)> {
         let (home, listen) = (&self.home, format!("/ip4/127.0.0.1/tcp/{}", ports::reserve(1)?));
-        let mut command = home.node(name, &format!("--follow root --rpc 127.0.0.1:0 --listen {listen}"));
-        command.arg("--address-book").arg(home.path("net/network.toml")).env("SMT_RPC_PROXIES", "127.0.0.1");
+        let mut command =
+            home.node(name, &format!("--follow root --rpc 127.0.0.1:0 --listen {listen}"));
+        command
+            .arg("--address-book")
+            .arg(home.path("net/network.toml"))
+            .env("SMT_RPC_PROXIES", "127.0.0.1");
         command.args(["--retain-bytes", &self.options.retain_bytes().to_string()]);
         let follower = Process::spawn(name, command, Some(&home.path(&format!("log/{name}.log"))))?;
         let rpc = follower.ready::<Ready>(patience)?.rpc;
@@ -239,9 +266,12 @@ impl Bench<'_> {
     /// Starts a follower after `delay`, and waits until it has caught up.
     fn fetch(&self, delay: Duration) -> Result<(Duration, u64)> {
         std::thread::sleep(delay);
-        let (home, began, patience) = (&self.home, Instant::now(), delay.div_f64(2.0).max(Duration::from_secs(60)));
+        let (home, began, patience) =
+            (&self.home, Instant::now(), delay.div_f64(2.0).max(Duration::from_secs(60)));
         let (follower, own) = self.follower("follower", patience)?;
-        let epoch = |rpc: &str| probe::metrics(rpc, "smt_epoch ")?.first().map(|(_, epoch)| *epoch).context("no epoch");
+        let epoch = |rpc: &str| {
+            probe::metrics(rpc, "smt_epoch ")?.first().map(|(_, epoch)| *epoch).context("no epoch")
+        };
         let other = self.victim.endpoints.first().context("no replica")?;
         smt_harness::eventually("the new replica has caught up", patience, || {
             let (newest, own) = (epoch(&format!("http://{other}"))?, epoch(&own)?);
@@ -252,14 +282,19 @@ impl Bench<'_> {
     }
 
     fn budget_use(&self) -> Result<BudgetUse> {
-        BudgetUse::of(*self.victim.endpoints.first().context("no replica")?, &self.victim.genesis.limits)
+        BudgetUse::of(
+            *self.victim.endpoints.first().context("no replica")?,
+            &self.victim.genesis.limits,
+        )
     }
 
     /// Runs payments, the chats and the pool together. `public` is the endpoint of a follower.
     fn serve(&self, honest: &mut Honest, public: SocketAddr, rate: f64) -> Result<Served> {
         let Honest { chats: [used, new], ref mut forger, ref owner } = *honest;
-        let (victim, is_over, seconds) = (&self.victim, &AtomicBool::new(false), self.options.seconds());
-        let regulars = REGULARS.into_iter().map(|number| victim.user(number)).collect::<Result<Vec<_>>>()?;
+        let (victim, is_over, seconds) =
+            (&self.victim, &AtomicBool::new(false), self.options.seconds());
+        let regulars =
+            REGULARS.into_iter().map(|number| victim.user(number)).collect::<Result<Vec<_>>>()?;
         let (newcomer, outsider) = (victim.user(NEWCOMER)?, victim.user(OUTSIDER)?.at(public));
         std::thread::scope(|scope| {
             let start = Instant::now();
@@ -268,20 +303,25 @@ impl Bench<'_> {
                     Ok(Call::chat(&mut user, chat, payee, number, start))
                 })
             };
-            let regulars: Vec<_> = regulars.into_iter().map(|user| chatter(user, used, None)).collect();
-            let (newcomer, outsider) = (chatter(newcomer, new, None), chatter(outsider, used, Some(owner.address())));
+            let regulars: Vec<_> =
+                regulars.into_iter().map(|user| chatter(user, used, None)).collect();
+            let (newcomer, outsider) =
+                (chatter(newcomer, new, None), chatter(outsider, used, Some(owner.address())));
             // Each transfer has a thread of its own, so a slow pool does not get fewer.
             let wallets = every(scope, is_over, Duration::from_secs(1), move |number| {
                 let (address, arguments) = (forger.pool.address, pool::arguments(&forger.make())?);
-                Ok(scope.spawn(move || Ok(Call::transfer(victim, address, &arguments, number, start))))
+                Ok(scope
+                    .spawn(move || Ok(Call::transfer(victim, address, &arguments, number, start))))
             });
             let mut endpoints = victim.endpoints.iter().cycle();
             let add = move |_| {
-                let (table, method) = (built_in(ShardAddress::ROOT), KeyValue::method("add").unwrap_or_default());
+                let (table, method) =
+                    (built_in(ShardAddress::ROOT), KeyValue::method("add").unwrap_or_default());
                 let user = owner.clone().paying().at(*endpoints.next().context("no replica")?);
                 user.fire(std::iter::repeat_n((table, method, vec!["n".into(), 1.into()]), 50))
             };
-            let adder = self.options.steady.then(|| every(scope, is_over, Duration::from_millis(250), add));
+            let adder =
+                self.options.steady.then(|| every(scope, is_over, Duration::from_millis(250), add));
             let delay = Duration::from_secs((seconds / 2).into());
             let fetch = (!self.options.steady).then(|| scope.spawn(move || self.fetch(delay)));
             let payments = self.pay(&format!("--live-signed --rate {rate} --duration {seconds}"));
@@ -295,11 +335,20 @@ impl Bench<'_> {
         })
     }
 
-    /// The same under attack, with refills for the attackers. Afterwards it waits until the shard is idle, while they keep trying.
-    fn besiege(&self, honest: &mut Honest, public: SocketAddr, rate: f64, siege: Siege) -> Result<(Served, Attacked)> {
+    /// The same under attack, with refills for the attackers. Afterwards it waits until the shard
+    /// is idle, while they keep trying.
+    fn besiege(
+        &self,
+        honest: &mut Honest,
+        public: SocketAddr,
+        rate: f64,
+        siege: Siege,
+    ) -> Result<(Served, Attacked)> {
         let Siege { attacks, mut treasury, tally } = siege;
         let (victim, is_over, [chat, _]) = (&self.victim, &AtomicBool::new(false), honest.chats);
-        let strangers = (1..).take(strangers::REQUESTS.len()).map(|number| Ok((victim.stranger(0, number)?, number)));
+        let strangers = (1..)
+            .take(strangers::REQUESTS.len())
+            .map(|number| Ok((victim.stranger(0, number)?, number)));
         let strangers = strangers.collect::<Result<Vec<_>>>()?;
         let (worth, before) = (treasury.worth()?, self.budget_use()?);
         std::thread::scope(|scope| {
@@ -309,7 +358,8 @@ impl Bench<'_> {
                 })
             };
             let mut attackers: Vec<_> = attacks.into_iter().zip(0..).map(attack).collect();
-            for ((_, request), (stranger, number)) in strangers::REQUESTS.into_iter().zip(strangers) {
+            for ((_, request), (stranger, number)) in strangers::REQUESTS.into_iter().zip(strangers)
+            {
                 let rounds = strangers::rounds(public, number, move || request(&stranger, chat));
                 attackers.push(every(scope, is_over, Duration::from_millis(500), rounds));
             }
@@ -322,13 +372,15 @@ impl Bench<'_> {
                     || self.serve(honest, public, rate),
                 )?;
                 let (after, answers) = (self.budget_use()?, tally.answers());
-                let (paid_s, spent) = (after.seconds_since(&before), worth.saturating_sub(treasury.worth()?));
+                let (paid_s, spent) =
+                    (after.seconds_since(&before), worth.saturating_sub(treasury.worth()?));
                 println!("the attackers get no more gas");
                 let (idle_after_s, idle_share) = self.wait_until_idle()?;
                 let attacked = Attacked {
                     paid_s,
                     busy_share: after.share_since(&before),
-                    dry_share: dry.iter().sum::<usize>() as f64 / dry.len().saturating_mul(payers) as f64,
+                    dry_share: dry.iter().sum::<usize>() as f64
+                        / dry.len().saturating_mul(payers) as f64,
                     spent_per_minute: to_f64(spent) * 60.0 / paid_s,
                     answers,
                     idle_after_s,
@@ -344,8 +396,9 @@ impl Bench<'_> {
         })
     }
 
-    /// Waits until the shard is idle, at most twice as long as the payments have run. Returns how many seconds have passed before the
-    /// last [`IDLE_SECONDS`], and the share of the budget that was used during those.
+    /// Waits until the shard is idle, at most twice as long as the payments have run. Returns how
+    /// many seconds have passed before the last [`IDLE_SECONDS`], and the share of the budget that
+    /// was used during those.
     fn wait_until_idle(&self) -> Result<(f64, f64)> {
         let (first, patience_s) = (self.budget_use()?, 2.0 * f64::from(self.options.seconds()));
         let mut window = VecDeque::from([first]);
@@ -353,7 +406,10 @@ impl Bench<'_> {
             std::thread::sleep(Duration::from_secs(1));
             let newest = self.budget_use()?;
             window.push_back(newest);
-            let Some(oldest) = (window.len() > IDLE_SECONDS).then(|| window.pop_front()).flatten() else { continue };
+            let Some(oldest) = (window.len() > IDLE_SECONDS).then(|| window.pop_front()).flatten()
+            else {
+                continue;
+            };
             let share = newest.share_since(&oldest);
             if share <= IDLE_SHARE || newest.seconds_since(&first) > patience_s {
                 return Ok((oldest.seconds_since(&first), share));
@@ -365,7 +421,9 @@ impl Bench<'_> {
     fn arm(&self, honest: &Honest) -> Result<Siege> {
         let (mut attacks, tally, [chat, _]) = (self.victim.arm()?, Tally::default(), honest.chats);
         let crowds = crowds::arm(&self.victim, chat, &honest.forger, &tally)?;
-        let names = |attacks: &[Armed]| attacks.iter().map(|attack| attack.name).collect::<Vec<_>>().join(", ");
+        let names = |attacks: &[Armed]| {
+            attacks.iter().map(|attack| attack.name).collect::<Vec<_>>().join(", ")
+        };
         println!("attacks on the shard: {}", names(&attacks));
         println!("attacks on honest objects: {}", names(&crowds));
         println!("attacks on a follower: {}", strangers::REQUESTS.map(|(name, _)| name).join(", "));
@@ -374,7 +432,8 @@ impl Bench<'_> {
     }
 }
 
-/// Calls `round` after each `pause` on a new thread, until `is_over` is set. A round that fails ends the thread.
+/// Calls `round` after each `pause` on a new thread, until `is_over` is set. A round that fails
+/// ends the thread.
 fn every<'scope, T: Send + 'scope>(
     scope: &'scope Scope<'scope, '_>,
     is_over: &'scope AtomicBool,
@@ -440,11 +499,14 @@ fn report_pool(options: &Options, transfers: &mut [Call]) -> f64 {
     let ran = transfers.iter().filter(|call| call.error.is_none()).count();
     let share = ran as f64 / count as f64;
     println!(
-        "the pool has run {ran} of {count} honest transfers (bound {:.0} %), median {median:.3} s, longest {longest:.3} s: {}",
+        "the pool has run {ran} of {count} honest transfers (bound {:.0} %), median {median:.3} \
+         s, longest {longest:.3} s: {}",
         100.0 * TRANSFERS_MIN,
         options.judged(share >= TRANSFERS_MIN)
     );
-    for (at_s, error) in transfers.iter().filter_map(|call| Some((call.at_s, call.error.as_ref()?))).take(10) {
+    for (at_s, error) in
+        transfers.iter().filter_map(|call| Some((call.at_s, call.error.as_ref()?))).take(10)
+    {
         println!("  the transfer at {at_s:.0} s has failed: {error}");
     }
     share
@@ -454,27 +516,34 @@ fn report_attacks(bench: &Bench<'_>, attacked: &Attacked) {
     let Attacked { paid_s, spent_per_minute, idle_after_s, payers, dry_payers, .. } = *attacked;
     let (options, limits) = (bench.options, &bench.victim.genesis.limits);
     let [busy, dry, idle, bound] =
-        [attacked.busy_share, attacked.dry_share, attacked.idle_share, IDLE_SHARE].map(|share| 100.0 * share);
+        [attacked.busy_share, attacked.dry_share, attacked.idle_share, IDLE_SHARE]
+            .map(|share| 100.0 * share);
     println!(
         "the attackers got gas for {paid_s:.0} s (at least {PAID_SECONDS_MIN}): {}",
         options.judged(paid_s >= PAID_SECONDS_MIN)
     );
     println!(
-        "  the shard used {busy:.0} % of its budget; on average {dry:.1} % of their {payers} payers waited for a refill"
+        "  the shard used {busy:.0} % of its budget; on average {dry:.1} % of their {payers} \
+         payers waited for a refill"
     );
     for (flood, kinds) in &attacked.answers {
         let kinds: Vec<_> = kinds.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
         println!("  {flood}: {}", kinds.join(", "));
     }
-    let [faucets, fees] = [faucet_default(limits), limits.fee().0].map(|unit| spent_per_minute / to_f64(unit));
+    let [faucets, fees] =
+        [faucet_default(limits), limits.fee().0].map(|unit| spent_per_minute / to_f64(unit));
     println!(
-        "a minute of attack has cost {faucets:.2} payments of the faucet, or {fees:.0} fees, not counting deposits"
+        "a minute of attack has cost {faucets:.2} payments of the faucet, or {fees:.0} fees, not \
+         counting deposits"
     );
     println!(
-        "{idle_after_s:.0} s after the last refill, the shard used {idle:.2} % of its budget for {IDLE_SECONDS} s (bound {bound} %): {}",
+        "{idle_after_s:.0} s after the last refill, the shard used {idle:.2} % of its budget for \
+         {IDLE_SECONDS} s (bound {bound} %): {}",
         options.judged(attacked.idle_share <= IDLE_SHARE)
     );
-    println!("  the attackers were still trying, and {dry_payers} of their {payers} payers had run dry");
+    println!(
+        "  the attackers were still trying, and {dry_payers} of their {payers} payers had run dry"
+    );
 }
 
 /// Prints the figures. `usage` is that of the replicas in each second.
@@ -486,29 +555,42 @@ fn report(
 ) -> Result<()> {
     let (Served { payments, mut chats, mut transfers, fetch }, options) = (served, bench.options);
     let judged = |is_held| options.judged(is_held);
-    let of_replica = |replica| usage.iter().filter_map(|second| second.get(replica).copied()).collect();
+    let of_replica =
+        |replica| usage.iter().filter_map(|second| second.get(replica).copied()).collect();
     let usage: Vec<Vec<Usage>> = (0..bench.replicas.len()).map(of_replica).collect();
     let (counts, p99) = (&payments.counts, p99_ms(&payments));
     println!("payments: {} of {} are final, p99 {p99:.1} ms", counts.r#final, counts.offered);
     if let Some(calm) = calm.map(p99_ms) {
-        println!("  {:.2} times the {calm:.1} ms without attacks (bound 2): {}", p99 / calm, judged(p99 <= 2.0 * calm));
+        println!(
+            "  {:.2} times the {calm:.1} ms without attacks (bound 2): {}",
+            p99 / calm,
+            judged(p99 <= 2.0 * calm)
+        );
     }
     CHATS.iter().zip(&mut chats).for_each(|(name, calls)| report_chat(options, name, calls));
     let transferred = report_pool(options, &mut transfers);
     attacked.iter().for_each(|attacked| report_attacks(bench, attacked));
     let fetched = fetch.as_ref().ok().copied().flatten();
     if let Some((time, memory)) = fetched {
-        println!("a new replica has caught up after {:.0} s, with at most {:.0} MiB", time.as_secs_f64(), mib(memory));
+        println!(
+            "a new replica has caught up after {:.0} s, with at most {:.0} MiB",
+            time.as_secs_f64(),
+            mib(memory)
+        );
     }
     let bounds = Bounds::of(&bench.victim.genesis).context("the network has no prices")?;
-    let series =
-        |of: fn(&Usage) -> u64| usage.iter().map(|replica| replica.iter().map(of).collect()).collect::<Vec<Vec<u64>>>();
+    let series = |of: fn(&Usage) -> u64| {
+        usage.iter().map(|replica| replica.iter().map(of).collect()).collect::<Vec<Vec<u64>>>()
+    };
     let (memory, disk) = (series(|usage| usage.memory), series(|usage| usage.disk));
-    let peaks =
-        [series(|usage| usage.memory_peak), disk.clone()].map(|values| values.into_iter().flatten().max().unwrap_or(0));
-    let disk_max = bounds.disk_bytes(bench.options.retain_bytes(), to_u64(payments.certified_per_second));
+    let peaks = [series(|usage| usage.memory_peak), disk.clone()]
+        .map(|values| values.into_iter().flatten().max().unwrap_or(0));
+    let disk_max =
+        bounds.disk_bytes(bench.options.retain_bytes(), to_u64(payments.certified_per_second));
     let limits = [bounds.memory_bytes(), disk_max];
-    for (((name, values), peak), limit) in [("memory", memory), ("disk", disk)].into_iter().zip(peaks).zip(limits) {
+    for (((name, values), peak), limit) in
+        [("memory", memory), ("disk", disk)].into_iter().zip(peaks).zip(limits)
+    {
         println!("{name} of a replica: at most {:.0} MiB (bound {:.0})", mib(peak), mib(limit));
         if bench.options.steady {
             let growth = growth(&values);
@@ -517,7 +599,10 @@ fn report(
                 judged(growth <= 1.05)
             );
         }
-        ensure!(peak <= limit, "the {name} of a replica has passed the bound that follows from the genesis");
+        ensure!(
+            peak <= limit,
+            "the {name} of a replica has passed the bound that follows from the genesis"
+        );
     }
     if let Some(path) = &bench.options.json {
         let figures = json!({
@@ -533,7 +618,10 @@ fn report(
     {
         anyhow::bail!("a chat's `{method}` at {at_s:.0} s has failed: {error}");
     }
-    ensure!(transferred >= TRANSFERS_MIN || (options.short && transferred > 0.0), "the pool has run too few transfers");
+    ensure!(
+        transferred >= TRANSFERS_MIN || (options.short && transferred > 0.0),
+        "the pool has run too few transfers"
+    );
     ensure!(
         options.short || attacked.is_none_or(|attacked| attacked.idle_share <= IDLE_SHARE),
         "the shard has not become idle"
@@ -553,13 +641,14 @@ fn passed(payments: &Outcome) -> Result<()> {
 /// Runs the benchmark and prints its figures. A missed bound on latency or growth is no error.
 ///
 /// # Errors
-/// A replica has ended or passed its bounds, a payment or a call of the chat has failed, the pool has run too few transfers, the new
-/// replica has not caught up, or the shard has not become idle.
+/// A replica has ended or passed its bounds, a payment or a call of the chat has failed, the pool
+/// has run too few transfers, the new replica has not caught up, or the shard has not become idle.
 pub fn run(options: &Options) -> Result<()> {
     let temporary = tempfile::tempdir().context("making a directory")?;
     let node = program(options.node.as_deref())?;
     let module = std::fs::read(example(&node, "example-chat")?)?;
-    let (bench, mut processes) = Bench::start(options, node, options.state.as_deref().unwrap_or(temporary.path()))?;
+    let (bench, mut processes) =
+        Bench::start(options, node, options.state.as_deref().unwrap_or(temporary.path()))?;
     let seconds = options.seconds();
     let mut honest = Honest::create(&bench.victim, &module, seconds)?;
     let rate = bench.rate()?;
@@ -570,11 +659,13 @@ pub fn run(options: &Options) -> Result<()> {
     let flags = format!("--live-signed --rate {rate} --duration {}", seconds.min(CALM_SECONDS));
     let calm = (!options.steady && !options.short).then(|| bench.pay(&flags)).transpose()?;
     println!("{rate:.0} payments a second for {seconds} s");
-    let meter = || bench.replicas.iter().map(|(pid, state)| Usage::of(*pid, state)).collect::<Result<Vec<_>>>();
+    let meter = || {
+        bench.replicas.iter().map(|(pid, state)| Usage::of(*pid, state)).collect::<Result<Vec<_>>>()
+    };
     let seen = beside(Duration::from_secs(1), meter, || match siege {
-        Some(siege) => {
-            bench.besiege(&mut honest, public, rate, siege).map(|(served, attacked)| (served, Some(attacked)))
-        }
+        Some(siege) => bench
+            .besiege(&mut honest, public, rate, siege)
+            .map(|(served, attacked)| (served, Some(attacked))),
         None => Ok((bench.serve(&mut honest, public, rate)?, None)),
     });
     follower.check_running()?;

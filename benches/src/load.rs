@@ -21,8 +21,9 @@
 //! | [`report`] | builds the [`Outcome`](crate::result::Outcome) |
 //! | [`tps`] | the whole run |
 //!
-//! Two threads do the work: `generator` ([`engine`], plain blocking code) and `sockets` (a tokio worker). Only the generator
-//! uses the ledger; the sockets send it what they read through a channel.
+//! Two threads do the work: `generator` ([`engine`], plain blocking code) and `sockets` (a tokio
+//! worker). Only the generator uses the ledger; the sockets send it what they read through a
+//! channel.
 
 pub mod accounts;
 pub mod calls;

@@ -37,23 +37,31 @@ enum Command {
     },
     /// Return the money that is left in the accounts of `tps` to the key that has funded them.
     Refund(Access),
-    /// Operations on a shared object beside payments: latency, CPU time, and the pause after the sequencer was killed.
+    /// Operations on a shared object beside payments: latency, CPU time, and the pause after the
+    /// sequencer was killed.
     Objects(smt_bench::objects::Options),
-    /// Payments and operations among replicas that are far apart: latency in round trips, and changes of the sequencer.
+    /// Payments and operations among replicas that are far apart: latency in round trips, and
+    /// changes of the sequencer.
     Far(smt_bench::objects::far::Options),
-    /// Private transfers: the time to prove, their highest rate, and the latency of payments beside them.
+    /// Private transfers: the time to prove, their highest rate, and the latency of payments beside
+    /// them.
     Private(smt_bench::objects::private::Options),
-    /// The time of a replica's programs thread for a post to the chat, beside that of the bare module.
+    /// The time of a replica's programs thread for a post to the chat, beside that of the bare
+    /// module.
     Posts(smt_bench::posts::Options),
-    /// The CPU time of payments that leave their shard, and of a further hop, beside payments that stay.
+    /// The CPU time of payments that leave their shard, and of a further hop, beside payments that
+    /// stay.
     Crossing(smt_bench::crossing::Options),
     /// Writes, reads and watchers beside etcd and PostgreSQL.
     Peers(smt_bench::peers::Options),
-    /// Payments, a chat, a shielded pool and a new replica in a shard with public limits, while attackers spend their money on it.
+    /// Payments, a chat, a shielded pool and a new replica in a shard with public limits, while
+    /// attackers spend their money on it.
     Hostile(smt_bench::hostile::Options),
-    /// The attacks of `hostile` on a shard's resources, against a running shard, for scripts/test rehearsal.
+    /// The attacks of `hostile` on a shard's resources, against a running shard, for scripts/test
+    /// rehearsal.
     Attack(smt_bench::hostile::victim::Options),
-    /// Print the addresses that a test network has to fund for `tps --endpoints` and `attack`. Anybody can derive their keys.
+    /// Print the addresses that a test network has to fund for `tps --endpoints` and `attack`.
+    /// Anybody can derive their keys.
     Accounts {
         /// The network has 3^N shards.
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(0..=3))]
@@ -62,7 +70,8 @@ enum Command {
         #[arg(long, value_name = "N")]
         count: u32,
     },
-    /// A network under load whose replicas are killed, upgraded or replaced, for scripts/test testnet.
+    /// A network under load whose replicas are killed, upgraded or replaced, for scripts/test
+    /// testnet.
     Testnet(smt_bench::testnet::Options),
     /// What a recursive proof costs: one circuit, one proof after another.
     Proofs(smt_bench::proofs::Options),
@@ -96,16 +105,24 @@ fn main() -> ExitCode {
         Command::Refund(access) => funding::refund(&access).map(|()| ExitCode::SUCCESS),
         Command::Objects(options) => smt_bench::objects::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Far(options) => smt_bench::objects::far::run(&options).map(|()| ExitCode::SUCCESS),
-        Command::Private(options) => smt_bench::objects::private::run(&options).map(|()| ExitCode::SUCCESS),
+        Command::Private(options) => {
+            smt_bench::objects::private::run(&options).map(|()| ExitCode::SUCCESS)
+        }
         Command::Posts(options) => smt_bench::posts::run(&options).map(|()| ExitCode::SUCCESS),
-        Command::Crossing(options) => smt_bench::crossing::run(&options).map(|()| ExitCode::SUCCESS),
+        Command::Crossing(options) => {
+            smt_bench::crossing::run(&options).map(|()| ExitCode::SUCCESS)
+        }
         Command::Peers(options) => smt_bench::peers::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Hostile(options) => smt_bench::hostile::run(&options).map(|()| ExitCode::SUCCESS),
-        Command::Attack(options) => smt_bench::hostile::victim::run(&options).map(|()| ExitCode::SUCCESS),
+        Command::Attack(options) => {
+            smt_bench::hostile::victim::run(&options).map(|()| ExitCode::SUCCESS)
+        }
         Command::Accounts { level, count } => Ok(accounts(level, count)),
         Command::Testnet(options) => smt_bench::testnet::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Proofs(options) => proofs(&options),
-        Command::Yardsticks(options) => smt_bench::proofs::yardsticks::write(&options).map(|()| ExitCode::SUCCESS),
+        Command::Yardsticks(options) => {
+            smt_bench::proofs::yardsticks::write(&options).map(|()| ExitCode::SUCCESS)
+        }
         Command::Flood(options) => flood(&options),
         Command::Route(options) => route(&options),
         Command::Circuits => circuits(),
@@ -114,7 +131,9 @@ fn main() -> ExitCode {
     };
     outcome.unwrap_or_else(|error| {
         // Errors quote endpoints, which must not be able to control the terminal.
-        format!("error: {error:#}").lines().for_each(|line| eprintln!("{}", smt_base::output::one_line(line)));
+        format!("error: {error:#}")
+            .lines()
+            .for_each(|line| eprintln!("{}", smt_base::output::one_line(line)));
         ExitCode::FAILURE
     })
 }
@@ -122,7 +141,10 @@ fn main() -> ExitCode {
 /// The generator's thread has a name of its own, so that reports can tell it from the rest.
 fn on_a_thread(options: Options) -> Result<ExitCode> {
     let work = move || publish(&tps::run(&options)?, &options.output);
-    let thread = std::thread::Builder::new().name("generator".into()).spawn(work).context("starting a thread")?;
+    let thread = std::thread::Builder::new()
+        .name("generator".into())
+        .spawn(work)
+        .context("starting a thread")?;
     thread.join().unwrap_or_else(|_| Err(anyhow::anyhow!("the generator panicked")))
 }
 
@@ -131,7 +153,8 @@ fn merge(files: &[PathBuf], output: &Output) -> Result<ExitCode> {
     publish(&report::merge::merge(&files.iter().map(load).collect::<Result<Vec<_>>>()?)?, output)
 }
 
-/// Writes the reports. Exit code 1 means that the run is incomplete or has failed a check, and [`MISSED`] that it is sound but too slow.
+/// Writes the reports. Exit code 1 means that the run is incomplete or has failed a check, and
+/// [`MISSED`] that it is sound but too slow.
 fn publish(outcome: &Outcome, output: &Output) -> Result<ExitCode> {
     let mut text = report::terminal::text(outcome);
     let (verdicts, are_met) = report::require::judge(outcome, &output.require);
@@ -143,9 +166,15 @@ fn publish(outcome: &Outcome, output: &Output) -> Result<ExitCode> {
         println!("{}", serde_json::to_string(outcome)?);
     } else {
         print!("{text}");
-        output.json.iter().try_for_each(|path| report::json::save(path, &report::json::write(outcome)?))?;
+        output
+            .json
+            .iter()
+            .try_for_each(|path| report::json::save(path, &report::json::write(outcome)?))?;
     }
-    output.html.iter().try_for_each(|path| report::json::save(path, &report::html::page(outcome)))?;
+    output
+        .html
+        .iter()
+        .try_for_each(|path| report::json::save(path, &report::html::page(outcome)))?;
     Ok(match (sound(outcome), are_met) {
         (false, _) => ExitCode::FAILURE,
         (true, false) => ExitCode::from(MISSED),
@@ -156,7 +185,8 @@ fn publish(outcome: &Outcome, output: &Output) -> Result<ExitCode> {
 fn accounts(level: u8, count: u32) -> ExitCode {
     for index in 0..count {
         let keys = smt_genesis::load_accounts(1, level, index);
-        let addresses: Vec<_> = keys.iter().map(|key| key.public().address().to_bech32(Hrp::Test)).collect();
+        let addresses: Vec<_> =
+            keys.iter().map(|key| key.public().address().to_bech32(Hrp::Test)).collect();
         println!("{}", addresses.join(" "));
     }
     ExitCode::SUCCESS

@@ -18,5 +18,9 @@ pub mod stages;
 pub(crate) fn quantile(mut values: Vec<f64>, share: f64) -> f64 {
     values.sort_by(f64::total_cmp);
     let below = values.len() as f64 * share;
-    values.into_iter().zip(1u32..).find(|(_, rank)| f64::from(*rank) > below).map_or(f64::NAN, |(value, _)| value)
+    values
+        .into_iter()
+        .zip(1u32..)
+        .find(|(_, rank)| f64::from(*rank) > below)
+        .map_or(f64::NAN, |(value, _)| value)
 }

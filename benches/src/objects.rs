@@ -1,11 +1,13 @@
-//! Operations on a shared object through JSON-RPC, beside payments in the same run: latency, CPU time, and the pause after `kill -9` of the
-//! replica that puts operations in order.
+//! Operations on a shared object through JSON-RPC, beside payments in the same run: latency, CPU
+//! time, and the pause after `kill -9` of the replica that puts operations in order.
 //!
-//! Each client has a key and a WebSocket of its own and sends on a schedule, whatever the network does. If its replica dies, it goes on with
-//! another one and sends the same bytes again. All operations add 1 to one number: the answers have to be 1, 2, 3 … without a gap or a
-//! repetition, and every replica has to have the same history in the end.
+//! Each client has a key and a WebSocket of its own and sends on a schedule, whatever the network
+//! does. If its replica dies, it goes on with another one and sends the same bytes again. All
+//! operations add 1 to one number: the answers have to be 1, 2, 3 … without a gap or a repetition,
+//! and every replica has to have the same history in the end.
 //!
-//! [`far`] sends the same calls to replicas that are far apart, and [`private`] measures the shielded pool.
+//! [`far`] sends the same calls to replicas that are far apart, and [`private`] measures the
+//! shielded pool.
 
 pub mod far;
 pub mod private;
@@ -28,7 +30,10 @@ use smt_harness::{eventually, probe};
 use smt_ledger::objects::{KeyValue, MAX_FUEL};
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
-use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payer, Payment, Seq, ShardAddress};
+use smt_types::{
+    Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payer, Payment, Seq,
+    ShardAddress,
+};
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::measure::procfs::Reading;
@@ -134,12 +139,17 @@ impl Client {
         let (method, params) = match kind {
             Kind::Payment => {
                 let number = next(&mut self.payment);
-                let payment = Payment::new(self.network, self.key.public(), number, self.payee, Amount(1));
+                let payment =
+                    Payment::new(self.network, self.key.public(), number, self.payee, Amount(1));
                 let payment = hex::encode(payment.sign(&self.key).to_bytes());
-                ("smt_submitTransaction", json!({ "payment": payment, "wait": "final", "timeout_ms": 10_000 }))
+                (
+                    "smt_submitTransaction",
+                    json!({ "payment": payment, "wait": "final", "timeout_ms": 10_000 }),
+                )
             }
             Kind::Operation | Kind::Program => {
-                let call = if kind == Kind::Operation { &mut self.table } else { &mut self.program };
+                let call =
+                    if kind == Kind::Operation { &mut self.table } else { &mut self.program };
                 let now = Clock::start().now();
                 // The shard forgets a lane whose operations have expired.
                 if call.lane.expires_us < now.saturating_add(CALL_US / 2) {
@@ -207,9 +217,14 @@ async fn drive(client: &mut Client, endpoints: &[SocketAddr], pace: Pace) -> Res
     let give_up = pace.until.checked_add(LONG).context("the clock stands at its end")?;
     while due < pace.until || !open.is_empty() {
         ensure!(Instant::now() < give_up, "{} calls are not answered after {LONG:?}", open.len());
-        let rpc = endpoints.get(attempt.checked_rem(endpoints.len()).unwrap_or(0)).context("no endpoints")?;
-        let connecting = tokio_tungstenite::connect_async_with_config(format!("ws://{rpc}/"), None, true);
-        let Ok(Ok((mut socket, _))) = tokio::time::timeout(Duration::from_millis(500), connecting).await else {
+        let rpc = endpoints
+            .get(attempt.checked_rem(endpoints.len()).unwrap_or(0))
+            .context("no endpoints")?;
+        let connecting =
+            tokio_tungstenite::connect_async_with_config(format!("ws://{rpc}/"), None, true);
+        let Ok(Ok((mut socket, _))) =
+            tokio::time::timeout(Duration::from_millis(500), connecting).await
+        else {
             attempt = attempt.saturating_add(1);
             tokio::time::sleep(AGAIN).await;
             continue;
@@ -226,9 +241,16 @@ async fn drive(client: &mut Client, endpoints: &[SocketAddr], pace: Pace) -> Res
             while due <= now && due < pace.until && open.len() < OPEN_MAX {
                 let text = client.next(pace.kind, next_id);
                 broken |= socket.feed(Message::text(text.clone())).await.is_err();
-                open.insert(next_id, Open { due: if pace.gap.is_zero() { now } else { due }, text });
+                open.insert(
+                    next_id,
+                    Open { due: if pace.gap.is_zero() { now } else { due }, text },
+                );
                 next_id = next_id.saturating_add(1);
-                due = if pace.gap.is_zero() { now } else { due.checked_add(pace.gap).unwrap_or(pace.until) };
+                due = if pace.gap.is_zero() {
+                    now
+                } else {
+                    due.checked_add(pace.gap).unwrap_or(pace.until)
+                };
             }
             broken |= socket.flush().await.is_err();
             if broken || (open.is_empty() && due >= pace.until) {
@@ -253,7 +275,8 @@ async fn drive(client: &mut Client, endpoints: &[SocketAddr], pace: Pace) -> Res
                     answered.push(Answered { due, at: Instant::now(), sum });
                 }
             } else {
-                let error: RpcError = serde_json::from_value(reply.get("error").cloned().unwrap_or_default())?;
+                let error: RpcError =
+                    serde_json::from_value(reply.get("error").cloned().unwrap_or_default())?;
                 ensure!(error.retryable, "{rpc} refuses a call: {error}");
                 tokio::time::sleep(AGAIN).await;
                 again.push_back(id);
@@ -278,8 +301,15 @@ struct Bench {
 impl Bench {
     /// Starts one shard of `replicas`. The `count` clients connect to them in turn.
     fn start(node: PathBuf, dir: &Path, replicas: u8, count: u32, layout: Layout) -> Result<Bench> {
-        let shape = Shape { accounts: count.saturating_add(1), balance: 1 << 40, ..Shape::new(1, replicas, 1, 1_000) };
-        let processes = Processes::start(&Spec { node, shape, layout, genesis_flags: "" }, dir, &|words| words)?;
+        let shape = Shape {
+            accounts: count.saturating_add(1),
+            balance: 1 << 40,
+            ..Shape::new(1, replicas, 1, 1_000)
+        };
+        let processes =
+            Processes::start(&Spec { node, shape, layout, genesis_flags: "" }, dir, &|words| {
+                words
+            })?;
         let first = processes.endpoints().first().context("no endpoints")?.rpc;
         let info = client(first).call::<methods::GetNodeInfo>(&Empty {})?;
         let object = info.object;
@@ -287,7 +317,12 @@ impl Bench {
         let key = |number| load_account(shape.seed, ShardAddress::ROOT, number);
         let payee = key(count).public().address();
         let method = KeyValue::method("add").unwrap_or_default();
-        let table = Call { object: address, method, arguments: cbor(&json!([KEY, 1])), lane: Lane::default() };
+        let table = Call {
+            object: address,
+            method,
+            arguments: cbor(&json!([KEY, 1])),
+            lane: Lane::default(),
+        };
         let clients = (0..count).map(|number| Client {
             key: key(number),
             network: NetworkId(info.network),
@@ -297,8 +332,10 @@ impl Bench {
             program: table.clone(),
             home: usize::try_from(number).unwrap_or(0),
         });
-        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-        let bench = Bench { clients: clients.collect(), processes, object, runtime, sums: BTreeMap::new() };
+        let runtime =
+            tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
+        let bench =
+            Bench { clients: clients.collect(), processes, object, runtime, sums: BTreeMap::new() };
         bench.wait_ready()?;
         Ok(bench)
     }
@@ -324,7 +361,8 @@ impl Bench {
         Ok(())
     }
 
-    /// All clients together call `rate` times a second for a while; with 0, as often as they can. `meanwhile` runs beside them.
+    /// All clients together call `rate` times a second for a while; with 0, as often as they can.
+    /// `meanwhile` runs beside them.
     fn run<T>(
         &mut self,
         kind: Kind,
@@ -345,17 +383,25 @@ impl Bench {
     ) -> Result<(Vec<Answered>, T)> {
         let endpoints = self.endpoints();
         let count = u32::try_from(self.clients.len()).unwrap_or(1).max(1);
-        let gap = if rate == 0 { Duration::ZERO } else { Duration::from_secs_f64(f64::from(count) / f64::from(rate)) };
+        let gap = if rate == 0 {
+            Duration::ZERO
+        } else {
+            Duration::from_secs_f64(f64::from(count) / f64::from(rate))
+        };
         let from = Instant::now();
-        let until = from.checked_add(Duration::from_secs_f64(seconds)).context("the clock stands at its end")?;
-        let clients = std::mem::take(&mut self.clients).into_iter().zip(kinds.iter().copied().cycle());
+        let until = from
+            .checked_add(Duration::from_secs_f64(seconds))
+            .context("the clock stands at its end")?;
+        let clients =
+            std::mem::take(&mut self.clients).into_iter().zip(kinds.iter().copied().cycle());
         let tasks = clients.zip(0u32..).map(|((mut client, kind), number)| {
             // Not all at the same moment.
             let offset = gap.saturating_mul(number).checked_div(count).unwrap_or_default();
             let from = from.checked_add(offset).unwrap_or(from);
             let endpoints = endpoints.clone();
             self.runtime.spawn(async move {
-                let answered = drive(&mut client, &endpoints, Pace { kind, gap, from, until }).await;
+                let answered =
+                    drive(&mut client, &endpoints, Pace { kind, gap, from, until }).await;
                 (client, answered)
             })
         });
@@ -396,15 +442,23 @@ impl Bench {
 
     /// What operations on programs cost, beside payments; the ratio is printed for each.
     fn programs(&mut self, options: &Options, node: &Path, seconds: f64) -> Result<()> {
-        let publish = |name| anyhow::Ok(Address::parse(&self.processes.publish(&example(node, name)?)?.0)?.1);
+        let publish =
+            |name| anyhow::Ok(Address::parse(&self.processes.publish(&example(node, name)?)?.0)?.1);
         let (counter, chat, scores) = (publish("counter")?, publish("chat")?, publish("scores")?);
         // One call has fuel for so many entries.
         let (entries, each) = (if options.short { 10_000 } else { 100_000 }, 100u32);
         let mut filler = self.clients.first().context("no clients")?.clone();
         for from in (0..entries).step_by(usize::try_from(each)?) {
-            filler.program =
-                Call { object: scores, method: 3, arguments: cbor(&json!([from, each])), lane: filler.program.lane };
-            let filled = post(*self.endpoints().first().context("no endpoints")?, &filler.next(Kind::Program, 1))?;
+            filler.program = Call {
+                object: scores,
+                method: 3,
+                arguments: cbor(&json!([from, each])),
+                lane: filler.program.lane,
+            };
+            let filled = post(
+                *self.endpoints().first().context("no endpoints")?,
+                &filler.next(Kind::Program, 1),
+            )?;
             ensure!(filled.get("result").is_some(), "the map cannot be filled: {filled}");
         }
         let calls = [
@@ -417,7 +471,8 @@ impl Bench {
             let payment = self.cost(Kind::Payment, options.rate, seconds)?;
             let program = self.cost(Kind::Program, options.rate, seconds)?;
             println!(
-                "{name}: {:.0} operations a CPU-second of all replicas, {:.2} times the CPU time of a payment",
+                "{name}: {:.0} operations a CPU-second of all replicas, {:.2} times the CPU time \
+                 of a payment",
                 1e6 / program,
                 program / payment
             );
@@ -426,16 +481,21 @@ impl Bench {
         self.trouble(scores, seconds)
     }
 
-    /// Payments at half their maximum, alone and beside 20 calls a second of methods that loop, recurse, take all memory or panic.
+    /// Payments at half their maximum, alone and beside 20 calls a second of methods that loop,
+    /// recurse, take all memory or panic.
     fn trouble(&mut self, scores: Address, seconds: f64) -> Result<()> {
         let (all, ()) = self.run(Kind::Payment, 0, seconds, |_| Ok(()))?;
-        let half =
-            u32::try_from(crate::load::schedule::to_u64(all.len() as f64 / seconds / 2.0)).unwrap_or(u32::MAX).max(1);
+        let half = u32::try_from(crate::load::schedule::to_u64(all.len() as f64 / seconds / 2.0))
+            .unwrap_or(u32::MAX)
+            .max(1);
         let mut maker = self.clients.first().context("no clients")?.clone();
         maker.key = load_account(1, ShardAddress::ROOT, 3 * CLIENTS);
         let until = Duration::from_secs_f64(seconds);
         let in_time = |answered: &[Answered], from: Instant| {
-            answered.iter().filter(|answered| answered.at.saturating_duration_since(from) <= until).count()
+            answered
+                .iter()
+                .filter(|answered| answered.at.saturating_duration_since(from) <= until)
+                .count()
         };
         let start = Instant::now();
         let (alone, ()) = self.run(Kind::Payment, half, seconds, |_| Ok(()))?;
@@ -448,29 +508,38 @@ impl Bench {
                 if start.elapsed() >= until {
                     break;
                 }
-                maker.program =
-                    Call { object: scores, method: *method, arguments: cbor(arguments), lane: Lane::default() };
+                maker.program = Call {
+                    object: scores,
+                    method: *method,
+                    arguments: cbor(arguments),
+                    lane: Lane::default(),
+                };
                 let failed = post(rpc, &maker.next(Kind::Program, 1))?;
                 ensure!(failed.get("error").is_some(), "method {method} has succeeded: {failed}");
                 count = count.saturating_add(1);
-                let next = start.checked_add(Duration::from_millis(50).saturating_mul(count)).unwrap_or(start);
+                let next = start
+                    .checked_add(Duration::from_millis(50).saturating_mul(count))
+                    .unwrap_or(start);
                 std::thread::sleep(next.saturating_duration_since(Instant::now()));
             }
             Ok(())
         })?;
         let beside = in_time(&beside, start);
         println!(
-            "payments at {half} a second, half of the maximum: {alone} in time alone, {beside} beside {count} calls that fail"
+            "payments at {half} a second, half of the maximum: {alone} in time alone, {beside} \
+             beside {count} calls that fail"
         );
         println!("  ratio {:.2} (bound 0.9)", beside as f64 / alone.max(1) as f64);
         Ok(())
     }
 
-    /// Kills the sequencer under load. Answers how long it took until an operation was answered that was sent after that.
+    /// Kills the sequencer under load. Answers how long it took until an operation was answered
+    /// that was sent after that.
     fn kill(&mut self, rate: u32) -> Result<f64> {
         self.wait_ready()?;
         let sequencer = self.metric(0, "smt_log_sequencer")?;
-        let index = (0..3).find(|index| f64::from(*index) == sequencer).context("no such sequencer")?;
+        let index =
+            (0..3).find(|index| f64::from(*index) == sequencer).context("no such sequencer")?;
         let index = usize::try_from(index)?;
         let (answered, killed) = self.run(Kind::Operation, rate, 4.0, |processes| {
             std::thread::sleep(Duration::from_secs(1));
@@ -478,13 +547,19 @@ impl Bench {
             processes.kill(index)?;
             Ok(killed)
         })?;
-        let first = answered.iter().filter(|answered| answered.due >= killed).map(|answered| answered.at).min();
-        let pause = first.context("nothing was answered after the kill")?.saturating_duration_since(killed);
+        let first = answered
+            .iter()
+            .filter(|answered| answered.due >= killed)
+            .map(|answered| answered.at)
+            .min();
+        let pause =
+            first.context("nothing was answered after the kill")?.saturating_duration_since(killed);
         self.processes.restart(index)?;
         Ok(pause.as_secs_f64())
     }
 
-    /// Everything that was answered happened, once and in the order of the answers, and all replicas say the same.
+    /// Everything that was answered happened, once and in the order of the answers, and all
+    /// replicas say the same.
     fn check(&self) -> Result<u64> {
         self.wait_ready()?;
         let expected = 1..=u64::try_from(self.sums.len())?;
@@ -503,12 +578,21 @@ impl Bench {
                 after: None,
             };
             let value = client.call::<methods::ReadObject>(&query)?.answer;
-            let value: String = ciborium::from_reader(value.0.as_slice()).context("the value is no text")?;
-            ensure!(value == self.sums.len().to_string(), "{rpc} has {value} instead of {}", self.sums.len());
+            let value: String =
+                ciborium::from_reader(value.0.as_slice()).context("the value is no text")?;
+            ensure!(
+                value == self.sums.len().to_string(),
+                "{rpc} has {value} instead of {}",
+                self.sums.len()
+            );
             let (mut hasher, mut next) = (blake3::Hasher::new(), Decimal(0));
             loop {
-                let query =
-                    OperationsQuery { object: self.object.clone(), from: Some(next), before: None, limit: None };
+                let query = OperationsQuery {
+                    object: self.object.clone(),
+                    from: Some(next),
+                    before: None,
+                    limit: None,
+                };
                 let page = client.call::<methods::GetOperations>(&query)?;
                 for operation in &page.operations {
                     hasher.update(&operation.id.0);
@@ -530,7 +614,9 @@ impl Bench {
 
 /// A value of an endpoint's `/metrics`.
 pub(crate) fn metric(rpc: SocketAddr, name: &str) -> Result<f64> {
-    let value = probe::metrics(&format!("http://{rpc}"), name)?.into_iter().find(|(found, _)| found == name);
+    let value = probe::metrics(&format!("http://{rpc}"), name)?
+        .into_iter()
+        .find(|(found, _)| found == name);
     value.map(|(_, value)| value).with_context(|| format!("{rpc} has no metric {name}"))
 }
 
@@ -542,7 +628,8 @@ fn median_ms(answered: &[Answered]) -> f64 {
     median(answered.iter().map(Answered::latency_ms).collect())
 }
 
-/// Runs the benchmark and prints its figures. A missed bound is no error; a lost, repeated or different operation is one.
+/// Runs the benchmark and prints its figures. A missed bound is no error; a lost, repeated or
+/// different operation is one.
 ///
 /// # Errors
 /// What the network or a check says.
@@ -559,7 +646,8 @@ pub fn run(options: &Options) -> Result<()> {
     }
     let (payment_ms, operation_ms) = (median_ms(&payments), median_ms(&operations));
     println!(
-        "at 60 a second, median time to the answer: payment final {payment_ms:.1} ms, operation {operation_ms:.1} ms"
+        "at 60 a second, median time to the answer: payment final {payment_ms:.1} ms, operation \
+         {operation_ms:.1} ms"
     );
     println!("  ratio {:.2} (bound 1.5)", operation_ms / payment_ms);
     let (mut payment_us, mut operation_us) = (Vec::new(), Vec::new());
@@ -570,7 +658,8 @@ pub fn run(options: &Options) -> Result<()> {
     let (payment_us, operation_us) = (median(payment_us), median(operation_us));
     let rate = options.rate;
     println!(
-        "at {rate} a second, one a call, CPU time of all replicas: payment {payment_us:.0} µs, operation {operation_us:.0} µs"
+        "at {rate} a second, one a call, CPU time of all replicas: payment {payment_us:.0} µs, \
+         operation {operation_us:.0} µs"
     );
     println!("  ratio {:.2} (bound 1.3)", operation_us / payment_us);
     bench.programs(options, &node, seconds / 2.0)?;
@@ -584,7 +673,8 @@ pub fn run(options: &Options) -> Result<()> {
     for number in 1..=kills {
         let pause = bench.kill(half)?;
         println!(
-            "kill -9 of the sequencer, {number} of {kills}, at {half} a second: writes went on after {pause:.2} s"
+            "kill -9 of the sequencer, {number} of {kills}, at {half} a second: writes went on \
+             after {pause:.2} s"
         );
         pauses.push(pause);
     }
@@ -592,7 +682,9 @@ pub fn run(options: &Options) -> Result<()> {
     let pause = median(pauses);
     println!("  median {pause:.2} s (bound 1), longest {worst:.2} s");
     let checked = bench.check()?;
-    println!("{checked} operations were answered; each has run once, in the same order on all replicas");
+    println!(
+        "{checked} operations were answered; each has run once, in the same order on all replicas"
+    );
     if let Some(path) = &options.json {
         let figures = json!({
             "payment_final_ms": payment_ms, "operation_ms": operation_ms, "payment_cpu_us": payment_us,

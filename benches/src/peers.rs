@@ -1,4 +1,5 @@
-//! smt-node beside etcd and PostgreSQL: three servers of each, one system after another, under the same load.
+//! smt-node beside etcd and PostgreSQL: three servers of each, one system after another, under the
+//! same load.
 //!
 //! | module | holds |
 //! | --- | --- |
@@ -8,7 +9,8 @@
 //! | [`smt`], [`etcd`], [`postgres`] | each system's servers and wire protocol |
 //! | [`tables`] | figures and bounds |
 //!
-//! The wire protocols are written by hand. Three client libraries would each take a different share of the cores from the servers.
+//! The wire protocols are written by hand. Three client libraries would each take a different share
+//! of the cores from the servers.
 
 mod etcd;
 mod generator;
@@ -54,7 +56,8 @@ pub struct Options {
     /// The smt-node program [default: beside this one].
     #[arg(long, value_name = "FILE")]
     node: Option<PathBuf>,
-    /// The directory of the compiled example programs [default: in the build directory of smt-node].
+    /// The directory of the compiled example programs [default: in the build directory of
+    /// smt-node].
     #[arg(long, value_name = "DIR")]
     programs: Option<PathBuf>,
     /// Write the figures of every run to this file.
@@ -65,23 +68,32 @@ pub struct Options {
 /// Runs the comparison and prints its tables. A missed bound is no error.
 ///
 /// # Errors
-/// A server does not start, refuses a request, loses or repeats a write, or leaves a watcher without the last answer.
+/// A server does not start, refuses a request, loses or repeats a write, or leaves a watcher
+/// without the last answer.
 pub fn run(options: &Options) -> Result<()> {
     smt_base::process::raise_open_files();
     let machine = machine::describe(&std::env::temp_dir())?;
-    let (runs, seconds, connections_max) =
-        if options.short { (1, 0.2, 16) } else { (options.runs, f64::from(options.seconds), u32::MAX) };
+    let (runs, seconds, connections_max) = if options.short {
+        (1, 0.2, 16)
+    } else {
+        (options.runs, f64::from(options.seconds), u32::MAX)
+    };
     let (mut results, mut releases) = (Results::new(), BTreeSet::new());
-    for (run, system) in (1..=runs).flat_map(|run| chosen(&options.systems).map(move |system| (run, system))) {
+    for (run, system) in
+        (1..=runs).flat_map(|run| chosen(&options.systems).map(move |system| (run, system)))
+    {
         let rows: Vec<Row> = chosen(&options.rows).filter(|row| row.applies_to(system)).collect();
-        // Watchers get new servers, so that their memory does not include what earlier rows have left.
+        // Watchers get new servers, so that their memory does not include what earlier rows have
+        // left.
         for rows in rows.chunk_by(|_, next| options.short || !next.is_watched()) {
             let dir = tempfile::tempdir().context("making a directory")?;
-            let cluster = start(system, options, dir.path()).with_context(|| format!("starting {}", system.name()))?;
+            let cluster = start(system, options, dir.path())
+                .with_context(|| format!("starting {}", system.name()))?;
             releases.insert(cluster.describe()?);
             for row in rows {
                 let title = format!("run {run}, {}, {row:?}", system.name());
-                let figures = row.measure(&*cluster, seconds, connections_max).context(title.clone())?;
+                let figures =
+                    row.measure(&*cluster, seconds, connections_max).context(title.clone())?;
                 eprintln!("{title}: {}", progress(&figures));
                 results.entry(system).or_default().entry(*row).or_default().push(figures);
             }
@@ -89,11 +101,20 @@ pub fn run(options: &Options) -> Result<()> {
     }
 
     let commit = std::env::var("BENCH_COMMIT").unwrap_or_else(|_| "unknown".to_owned());
-    println!("\n{}, {} cores, state on {}, commit {commit}.", machine.cpu, machine.cores, machine.file_system);
-    println!("Medians of {runs} × {seconds} s. All checks of writes, reads and watchers' last answers have passed.\n");
+    println!(
+        "\n{}, {} cores, state on {}, commit {commit}.",
+        machine.cpu, machine.cores, machine.file_system
+    );
+    println!(
+        "Medians of {runs} × {seconds} s. All checks of writes, reads and watchers' last answers \
+         have passed.\n"
+    );
     println!("{}", tables::figures(&results).markdown());
     if options.short {
-        println!("A smoke test with at most {connections_max} clients and watchers: these figures mean nothing.\n");
+        println!(
+            "A smoke test with at most {connections_max} clients and watchers: these figures mean \
+             nothing.\n"
+        );
     } else {
         println!("{}", tables::bounds(&results).markdown());
     }
@@ -119,18 +140,26 @@ fn chosen<T: ValueEnum + Copy + PartialEq>(named: &[T]) -> impl Iterator<Item = 
 
 fn start(system: System, options: &Options, dir: &Path) -> Result<Box<dyn Cluster>> {
     Ok(match system {
-        System::Smt => Box::new(smt::Smt::start(program(options.node.as_deref())?, options.programs.as_deref(), dir)?),
+        System::Smt => Box::new(smt::Smt::start(
+            program(options.node.as_deref())?,
+            options.programs.as_deref(),
+            dir,
+        )?),
         System::Etcd => Box::new(etcd::Etcd::start(dir)?),
         System::Postgres => Box::new(postgres::Postgres::start(dir)?),
     })
 }
 
 fn progress(run: &Figures) -> String {
-    let [rate, median, p99, cpu] = [run.per_second, run.median_ms, run.p99_ms, run.cpu_us].map(figure);
-    let cores = format!("cores: servers {:.2}, generator {:.2}", run.server_cores, run.generator_cores);
+    let [rate, median, p99, cpu] =
+        [run.per_second, run.median_ms, run.p99_ms, run.cpu_us].map(figure);
+    let cores =
+        format!("cores: servers {:.2}, generator {:.2}", run.server_cores, run.generator_cores);
     let trouble = match (run.retries, run.built_late) {
         (0, 0) => String::new(),
-        (retries, late) => format!("; {retries} requests retried, {late} built during the measurement"),
+        (retries, late) => {
+            format!("; {retries} requests retried, {late} built during the measurement")
+        }
     };
     format!("{rate} a second, median {median} ms, p99 {p99} ms, CPU {cpu} µs; {cores}{trouble}")
 }

@@ -1,9 +1,10 @@
-//! What the ledger adds to a program: the time that a replica's programs thread takes for a post to the chat, beside the same module with
-//! a trivial host.
+//! What the ledger adds to a program: the time that a replica's programs thread takes for a post to
+//! the chat, beside the same module with a trivial host.
 //!
-//! One batch of posts is in flight at a time, so the size of entries does not depend on how busy the machine is. The bare module runs in
-//! the same interpreter and counts its fuel. Its memory is reset before each call, and its host is a hash map. The replicas keep
-//! several cores busy, which slows each of them down, so the bare module runs on as many at once.
+//! One batch of posts is in flight at a time, so the size of entries does not depend on how busy
+//! the machine is. The bare module runs in the same interpreter and counts its fuel. Its memory is
+//! reset before each call, and its host is a hash map. The replicas keep several cores busy, which
+//! slows each of them down, so the bare module runs on as many at once.
 
 use std::collections::HashMap;
 use std::ffi::OsString;
@@ -57,12 +58,15 @@ pub struct Options {
 /// # Errors
 /// The network does not start, or a post is refused.
 pub fn run(options: &Options) -> Result<()> {
-    let (dir, node) = (tempfile::tempdir().context("making a directory")?, program(options.node.as_deref())?);
+    let (dir, node) =
+        (tempfile::tempdir().context("making a directory")?, program(options.node.as_deref())?);
     let (file, arguments) = (example(&node, "chat")?, cbor(&json!(["x".repeat(64)])));
     let shape = Shape { accounts: BATCH, ..Shape::new(1, 3, 1, 1_000) };
-    let spec = Spec { node, shape, layout: Layout::Processes, genesis_flags: crate::peers::BUDGETS };
+    let spec =
+        Spec { node, shape, layout: Layout::Processes, genesis_flags: crate::peers::BUDGETS };
     let limit = ["env".to_owned(), format!("SMT_RPC_BATCH_CALLS_MAX={BATCH}")].map(OsString::from);
-    let processes = Processes::start(&spec, dir.path(), &|words| limit.iter().cloned().chain(words).collect())?;
+    let processes =
+        Processes::start(&spec, dir.path(), &|words| limit.iter().cloned().chain(words).collect())?;
     let rpc = processes.endpoints().first().context("no endpoints")?.rpc;
     let object = Address::parse(&processes.publish(&file)?.0)?.1;
     let network = NetworkId(client(rpc).call::<GetNodeInfo>(&Empty {})?.network);
@@ -71,16 +75,28 @@ pub fn run(options: &Options) -> Result<()> {
         let call = |key: &smt_types::crypto::SecretKey| {
             let (caller, arguments) = (key.public(), Bounded::truncated(arguments.clone()));
             let (seq, fuel, payer) = (Seq(seq), MAX_FUEL, Payer::Object);
-            let operation =
-                Operation { network, object, caller, lane, seq, expires_us, fuel, payer, method: POST, arguments };
+            let operation = Operation {
+                network,
+                object,
+                caller,
+                lane,
+                seq,
+                expires_us,
+                fuel,
+                payer,
+                method: POST,
+                arguments,
+            };
             let params = json!({ "operation": hex::encode(operation.sign(key).to_bytes()) });
             json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_submitOperation", "params": params })
         };
         Value::from_iter(keys.iter().map(call)).to_string()
     };
 
-    let (module, cores) = (std::fs::read(&file)?, std::thread::available_parallelism()?.get().min(3));
-    let mut bare = (0..cores).map(|_| Bare::new(&module, arguments.clone())).collect::<Result<Vec<_>>>()?;
+    let (module, cores) =
+        (std::fs::read(&file)?, std::thread::available_parallelism()?.get().min(3));
+    let mut bare =
+        (0..cores).map(|_| Bare::new(&module, arguments.clone())).collect::<Result<Vec<_>>>()?;
     let (posts, mut rounds) = (BATCHES as f64 * f64::from(BATCH), Vec::new());
     for round in 0..options.rounds {
         let expires_us = Clock::start().now().saturating_add(CALL_US);
@@ -88,33 +104,47 @@ pub fn run(options: &Options) -> Result<()> {
         let before = programs_time(&processes)?;
         for request in &requests {
             let answers = post(rpc, request)?;
-            let results = answers.as_array().into_iter().flatten().filter_map(|answer| answer.get("result"));
+            let results =
+                answers.as_array().into_iter().flatten().filter_map(|answer| answer.get("result"));
             ensure!(results.count() == keys.len(), "a post was refused: {answers}");
         }
         // The other replicas may still be running the last entry.
         std::thread::sleep(Duration::from_millis(100));
-        let in_node = programs_time(&processes)?.saturating_sub(before).as_secs_f64() * 1e6 / posts / 3.0;
+        let in_node =
+            programs_time(&processes)?.saturating_sub(before).as_secs_f64() * 1e6 / posts / 3.0;
         let times = std::thread::scope(|scope| {
-            let threads: Vec<_> = bare.iter_mut().map(|bare| scope.spawn(|| bare.round())).collect();
+            let threads: Vec<_> =
+                bare.iter_mut().map(|bare| scope.spawn(|| bare.round())).collect();
             threads.into_iter().map(join).sum::<Result<Duration>>()
         });
         let alone = times?.as_secs_f64() * 1e6 / posts / cores as f64;
-        eprintln!("round {}: {in_node:.1} µs in a replica, {alone:.1} µs bare", round.saturating_add(1));
+        eprintln!(
+            "round {}: {in_node:.1} µs in a replica, {alone:.1} µs bare",
+            round.saturating_add(1)
+        );
         rounds.push([in_node, alone, in_node / alone]);
     }
     let median = |of: fn(&[f64; 3]) -> f64| quantile(rounds.iter().map(of).collect(), 0.5);
     let (in_node, alone, ratio) = (median(|it| it[0]), median(|it| it[1]), median(|it| it[2]));
     println!(
-        "a post, in batches of {BATCH}: {in_node:.1} µs on a replica's programs thread, {alone:.1} µs in the bare module"
+        "a post, in batches of {BATCH}: {in_node:.1} µs on a replica's programs thread, \
+         {alone:.1} µs in the bare module"
     );
-    println!("  ratio {ratio:.2} (bound {BOUND}): {}", if ratio <= BOUND { "held" } else { "MISSED" });
+    println!(
+        "  ratio {ratio:.2} (bound {BOUND}): {}",
+        if ratio <= BOUND { "held" } else { "MISSED" }
+    );
     println!("  that thread is full at {:.0} posts a second (an estimate)", 1e6 / in_node);
     Ok(())
 }
 
 /// The CPU time that the programs threads of all replicas have taken so far.
 fn programs_time(processes: &Processes) -> Result<Duration> {
-    let readings = processes.pids().into_iter().map(|(_, pid)| Reading::of(pid)).collect::<Result<Vec<_>, _>>()?;
+    let readings = processes
+        .pids()
+        .into_iter()
+        .map(|(_, pid)| Reading::of(pid))
+        .collect::<Result<Vec<_>, _>>()?;
     let threads = readings.iter().flat_map(|reading| reading.threads.values());
     Ok(threads.filter(|thread| thread.name.starts_with("programs")).map(|thread| thread.cpu).sum())
 }
@@ -149,9 +179,12 @@ impl Bare {
         let engine = Engine::new(Config::default().consume_fuel(true));
         let (module, mut linker) = (Module::new(&engine, module)?, Linker::<Host>::new(&engine));
         // The chat imports more than a post calls.
-        for (name, kind) in module.imports().filter_map(|import| Some((import.name(), import.ty().func()?.clone()))) {
-            linker
-                .func_new("smt", name, kind, |_, _, _| Err(wasmi::Error::new("the trivial host lacks a function")))?;
+        for (name, kind) in
+            module.imports().filter_map(|import| Some((import.name(), import.ty().func()?.clone())))
+        {
+            linker.func_new("smt", name, kind, |_, _, _| {
+                Err(wasmi::Error::new("the trivial host lacks a function"))
+            })?;
         }
         linker
             .allow_shadowing(true)
@@ -161,30 +194,40 @@ impl Bare {
             .func_wrap("smt", "emit", |_: u32, _: u32, _: u32, _: u32| ())?
             .func_wrap("smt", "arguments", |mut caller: Caller<'_, Host>, to: u32| {
                 let copy = |(memory, host): (_, &mut Host)| {
-                    range(memory, to, host.arguments.len()).map(|to| to.copy_from_slice(&host.arguments))
+                    range(memory, to, host.arguments.len())
+                        .map(|to| to.copy_from_slice(&host.arguments))
                 };
                 parts(&mut caller).and_then(copy).unwrap_or_default();
             })?
-            .func_wrap("smt", "read", |mut caller: Caller<'_, Host>, key: u32, length: u32, to: u32, _: u32| {
-                let read = |(memory, host): (&mut [u8], &mut Host)| {
-                    let value = host.state.get(range(memory, key, length as usize)?)?;
-                    range(memory, to, value.len())?.copy_from_slice(value);
-                    i32::try_from(value.len()).ok()
-                };
-                parts(&mut caller).and_then(read).unwrap_or(-1)
-            })?
-            .func_wrap("smt", "write", |mut caller: Caller<'_, Host>, key: u32, length: u32, at: u32, bytes: u32| {
-                let write = |(memory, host): (&mut [u8], &mut Host)| {
-                    let key = range(memory, key, length as usize)?.to_vec();
-                    host.state.insert(key, range(memory, at, bytes as usize)?.to_vec())
-                };
-                drop(parts(&mut caller).and_then(write));
-            })?;
+            .func_wrap(
+                "smt",
+                "read",
+                |mut caller: Caller<'_, Host>, key: u32, length: u32, to: u32, _: u32| {
+                    let read = |(memory, host): (&mut [u8], &mut Host)| {
+                        let value = host.state.get(range(memory, key, length as usize)?)?;
+                        range(memory, to, value.len())?.copy_from_slice(value);
+                        i32::try_from(value.len()).ok()
+                    };
+                    parts(&mut caller).and_then(read).unwrap_or(-1)
+                },
+            )?
+            .func_wrap(
+                "smt",
+                "write",
+                |mut caller: Caller<'_, Host>, key: u32, length: u32, at: u32, bytes: u32| {
+                    let write = |(memory, host): (&mut [u8], &mut Host)| {
+                        let key = range(memory, key, length as usize)?.to_vec();
+                        host.state.insert(key, range(memory, at, bytes as usize)?.to_vec())
+                    };
+                    drop(parts(&mut caller).and_then(write));
+                },
+            )?;
         let mut store = Store::new(&engine, Host { arguments, ..Host::default() });
         let instance = linker.instantiate_and_start(&mut store, &module)?;
         let memory = instance.get_memory(&store, "memory").context("the chat exports no memory")?;
         store.data_mut().memory = Some(memory);
-        let (call, image) = (instance.get_typed_func(&store, "call")?, memory.data(&store).to_vec());
+        let (call, image) =
+            (instance.get_typed_func(&store, "call")?, memory.data(&store).to_vec());
         Ok(Bare { store, call, image })
     }
 
@@ -200,7 +243,10 @@ impl Bare {
         memory.context("no memory")?.data_mut(&mut self.store).copy_from_slice(&self.image);
         self.store.set_fuel(MAX_FUEL)?;
         let code = self.call.call(&mut self.store, (POST, length))?;
-        ensure!(code == 0 && self.store.data().state.len() > rows, "the bare module has not stored its post");
+        ensure!(
+            code == 0 && self.store.data().state.len() > rows,
+            "the bare module has not stored its post"
+        );
         Ok(())
     }
 }

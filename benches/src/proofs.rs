@@ -1,4 +1,5 @@
-//! What a `Step` or a `Join` costs: one after another of a network that only signs headers, so that nothing else runs.
+//! What a `Step` or a `Join` costs: one after another of a network that only signs headers, so that
+//! nothing else runs.
 
 mod chain;
 pub mod yardsticks;
@@ -77,14 +78,23 @@ pub fn make_key(options: &Options) -> Result<()> {
 /// Circuits that are not there, and proofs that are none.
 pub fn run(options: &Options) -> Result<Figures> {
     let tiling = chain::tiling(&options.name, options.shards)?;
-    rayon::ThreadPoolBuilder::new().num_threads(options.threads).build_global().context("starting threads")?;
+    rayon::ThreadPoolBuilder::new()
+        .num_threads(options.threads)
+        .build_global()
+        .context("starting threads")?;
     let mut chain = Chain::new(tiling)?;
     let joins = if tiling.has_joins() { prepare_joins(options, &mut chain)? } else { Vec::new() };
     let mut making = false;
     let mut usage = Usage::start();
-    let prover = artefacts::open(&options.circuits, &options.circuits, &options.name, None, &mut |progress| {
-        making |= matches!(progress, Progress::MakingKey(_));
-    })?;
+    let prover = artefacts::open(
+        &options.circuits,
+        &options.circuits,
+        &options.name,
+        None,
+        &mut |progress| {
+            making |= matches!(progress, Progress::MakingKey(_));
+        },
+    )?;
     usage.stage("opening");
     ensure!(!making, "the key was missing; it is there now, and another run has the figures");
     let opening = usage.cost();
@@ -96,7 +106,8 @@ pub fn run(options: &Options) -> Result<Figures> {
             None => chain.step(ShardAddress::ROOT)?.statement(&chain.keys)?,
         };
         usage.stage("hints");
-        let (proof, _) = prover.prove_in_stages(&statement.inputs, &mut |stage| usage.stage(stage))?;
+        let (proof, _) =
+            prover.prove_in_stages(&statement.inputs, &mut |stage| usage.stage(stage))?;
         proofs.push(usage.cost());
         chain.accept(statement.with_proof(&proof))?;
         if let Some(file) = &options.inputs {
@@ -104,13 +115,22 @@ pub fn run(options: &Options) -> Result<Figures> {
         }
     }
     let circuit = options.name.clone();
-    Ok(Figures { circuit, tiling, constraints: prover.constraints(), threads: options.threads, opening, proofs })
+    Ok(Figures {
+        circuit,
+        tiling,
+        constraints: prover.constraints(),
+        threads: options.threads,
+        opening,
+        proofs,
+    })
 }
 
 /// Proves three new `Step`s for each `Join` that will be measured.
 fn prepare_joins(options: &Options, chain: &mut Chain) -> Result<Vec<Join>> {
-    let circuit = smt_verify::step_circuit(chain.keys.tiling().replicas()).context("no such committees")?;
-    let prover = artefacts::open(&options.circuits, &options.circuits, circuit.name, None, &mut |_| {})?;
+    let circuit =
+        smt_verify::step_circuit(chain.keys.tiling().replicas()).context("no such committees")?;
+    let prover =
+        artefacts::open(&options.circuits, &options.circuits, circuit.name, None, &mut |_| {})?;
     let mut prove = |trit| -> Result<TriangleProof> {
         let triangle = ShardAddress::ROOT.child(trit).context("no such triangle")?;
         let proof = chain.step(triangle)?.statement(&chain.keys)?.prove(&prover)?;
@@ -149,19 +169,23 @@ impl Figures {
     #[must_use]
     pub fn text(&self) -> String {
         let stages = self.proofs.first().map(|proof| proof.stages.as_slice()).unwrap_or_default();
-        let head: Vec<&str> =
-            ["", "CPU s", "clock s"].into_iter().chain(stages.iter().map(|stage| stage.name)).collect();
+        let head: Vec<&str> = ["", "CPU s", "clock s"]
+            .into_iter()
+            .chain(stages.iter().map(|stage| stage.name))
+            .collect();
         let mut table = Table::new(&head);
         let opening = [("opening".to_owned(), &self.opening)];
-        let proofs = self.proofs.iter().enumerate().map(|(index, proof)| (format!("proof {index}"), proof));
+        let proofs =
+            self.proofs.iter().enumerate().map(|(index, proof)| (format!("proof {index}"), proof));
         for (name, cost) in opening.into_iter().chain(proofs) {
-            let own = stages.iter().map(|stage| cost.stages.iter().find(|own| own.name == stage.name));
+            let own =
+                stages.iter().map(|stage| cost.stages.iter().find(|own| own.name == stage.name));
             let own = own.map(|own| or_dash(own, |own| figure(own.seconds)));
             table.row([name, figure(cost.cpu_s), figure(cost.seconds)].into_iter().chain(own));
         }
         format!(
-            "{}: {} shards of {}, {} constraints; threads: {}\n{}\n\
-             {} CPU-seconds a proof after the first; at most {}\n",
+            "{}: {} shards of {}, {} constraints; threads: {}\n{}\n{} CPU-seconds a proof after \
+             the first; at most {}\n",
             self.circuit,
             ShardAddress::count(self.tiling.level()),
             self.tiling.replicas(),

@@ -1,4 +1,5 @@
-//! One run's [`Outcome`](crate::result::Outcome) as a file for programs, a page for people and a table for the terminal.
+//! One run's [`Outcome`](crate::result::Outcome) as a file for programs, a page for people and a
+//! table for the terminal.
 //!
 //! | module | makes |
 //! | --- | --- |
@@ -12,8 +13,9 @@
 //! | [`bounds`] | what a run has to show: the one table of bounds |
 //! | [`text`] | numbers and columns |
 //!
-//! Two rules hold in every form. The kind of run stands in the title, since figures of different kinds are not comparable. And
-//! shards that share a machine are never added up: with several of them every rate is the mean of one shard, and the text says so.
+//! Two rules hold in every form. The kind of run stands in the title, since figures of different
+//! kinds are not comparable. And shards that share a machine are never added up: with several of
+//! them every rate is the mean of one shard, and the text says so.
 
 pub mod bounds;
 pub mod compare;

@@ -1,10 +1,13 @@
-//! What one run found: the JSON file, and all that the HTML report and the terminal's table are made from.
+//! What one run found: the JSON file, and all that the HTML report and the terminal's table are
+//! made from.
 //!
-//! The rule for every field: a figure that was not measured is `None` (absent from the file), never 0. A file whose `complete` is false
-//! comes from a run that was stopped or failed; its figures are of no use but for finding out why.
+//! The rule for every field: a figure that was not measured is `None` (absent from the file),
+//! never 0. A file whose `complete` is false comes from a run that was stopped or failed; its
+//! figures are of no use but for finding out why.
 //!
-//! Units are in the names. Latencies run from the *intended* send time (open loop), so a generator that falls behind makes them worse and
-//! not better; times over the run are seconds since the first intended send of the measured window, warm-up negative.
+//! Units are in the names. Latencies run from the *intended* send time (open loop), so a generator
+//! that falls behind makes them worse and not better; times over the run are seconds since the
+//! first intended send of the measured window, warm-up negative.
 
 use std::collections::BTreeMap;
 
@@ -35,33 +38,38 @@ pub struct Outcome {
     pub arrivals: Arrivals,
     /// Start of the run, seconds since 1970.
     pub started_unix_s: u64,
-    /// The source's commit, with `+dirty` where the tree was changed; the version of `smt-bench` outside a checkout.
+    /// The source's commit, with `+dirty` where the tree was changed; the version of `smt-bench`
+    /// outside a checkout.
     pub commit: String,
     /// Every flag in force, defaults included, and the seed: repeating the run needs nothing else.
     pub parameters: BTreeMap<String, String>,
     /// Where it ran.
     pub machine: Machine,
-    /// What syncs what: the node's option in force, in words ("every commit that asks for it, grouped").
+    /// What syncs what: the node's option in force, in words ("every commit that asks for it,
+    /// grouped").
     pub sync: String,
     /// The measured window, without warm-up and settling.
     pub window_s: f64,
 
-    /// Payments certified in the window, by second: read back from a replica that was not their gateway, per shard. With several shards on
-    /// one machine this is the mean of the shards, never their sum.
+    /// Payments certified in the window, by second: read back from a replica that was not their
+    /// gateway, per shard. With several shards on one machine this is the mean of the shards, never
+    /// their sum.
     pub certified_per_second: f64,
     /// The same for every shard.
     pub certified_per_second_by_shard: Vec<f64>,
     /// What `--costs` found.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub costs: Option<Costs>,
-    /// The highest rate per shard at which `--find-max` has seen p99 within its bound. The capacity is higher.
+    /// The highest rate per shard at which `--find-max` has seen p99 within its bound. The capacity
+    /// is higher.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rate_within_p99: Option<f64>,
     /// What `--call` found.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub calls: Option<Calls>,
-    /// CPU of all replicas of the network divided by the payments certified, both in the window. Batches shrink until the cores are full, so
-    /// this follows the rate. Judge code by [`Costs`] instead.
+    /// CPU of all replicas of the network divided by the payments certified, both in the window.
+    /// Batches shrink until the cores are full, so this follows the rate. Judge code by [`Costs`]
+    /// instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replica_cpu_us_per_payment: Option<f64>,
     /// CPU of the load generator divided by the payments certified.
@@ -124,7 +132,8 @@ pub struct Outcome {
     pub prover: Option<BesideProver>,
     /// The checks made after the run.
     pub checks: Checks,
-    /// Whether the generator, not the network, was the limit. Then the throughput is a lower bound and the latencies are too high.
+    /// Whether the generator, not the network, was the limit. Then the throughput is a lower bound
+    /// and the latencies are too high.
     pub generator_limited: bool,
     /// Why it was, or how far it was from it.
     pub generator_reason: String,
@@ -172,7 +181,8 @@ pub enum Cause {
     Unknown,
 }
 
-/// CPU time with one batch in flight per shard. It is `None` for replicas that the harness has not started.
+/// CPU time with one batch in flight per shard. It is `None` for replicas that the harness has not
+/// started.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Costs {
     /// What a batch costs all replicas, apart from its payments.
@@ -224,7 +234,8 @@ pub struct Calls {
 pub struct PartRecord {
     /// Which one it is.
     pub part: Part,
-    /// The first account of the whole run, and the genesis hash. They tell runs of different keys or networks apart.
+    /// The first account of the whole run, and the genesis hash. They tell runs of different keys
+    /// or networks apart.
     pub accounts: String,
     /// When its window began, in milliseconds since 1970.
     pub window_unix_ms: u64,
@@ -271,7 +282,8 @@ pub enum Arrivals {
     /// On an absolute schedule, whatever the network does.
     #[default]
     OpenLoop,
-    /// A fixed number in flight: a new one when one is certified. Latencies of a closed loop hide waiting, and say so.
+    /// A fixed number in flight: a new one when one is certified. Latencies of a closed loop hide
+    /// waiting, and say so.
     ClosedLoop,
     /// One full batch in flight per shard.
     FullBatches,
@@ -330,7 +342,8 @@ pub struct Percentiles {
     pub max: f64,
 }
 
-/// What became of every payment: `offered = final + rejected + expired + timed out + in flight at the end`, always.
+/// What became of every payment: `offered = final + rejected + expired + timed out + in flight at
+/// the end`, always.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counts {
     /// Payments that were due.
@@ -351,7 +364,8 @@ pub struct Counts {
     pub credited: u64,
     /// Refused for good, by the error's kind.
     pub rejected: BTreeMap<String, u64>,
-    /// Retryable refusals met on the way, by kind (each one a call's entry; the payment may have succeeded later).
+    /// Retryable refusals met on the way, by kind (each one a call's entry; the payment may have
+    /// succeeded later).
     pub refusals: BTreeMap<String, u64>,
     /// Given up after retryable refusals only: never taken by a gateway.
     pub expired: u64,
@@ -371,7 +385,13 @@ impl Counts {
 
     /// Whether everything offered is accounted for.
     pub fn add_up(&self) -> bool {
-        let ends = [self.r#final, self.rejected_total(), self.expired, self.timed_out, self.in_flight_at_end];
+        let ends = [
+            self.r#final,
+            self.rejected_total(),
+            self.expired,
+            self.timed_out,
+            self.in_flight_at_end,
+        ];
         ends.into_iter().try_fold(0_u64, u64::checked_add) == Some(self.offered)
     }
 }
@@ -454,7 +474,8 @@ pub struct Second {
     pub refused: u64,
     /// Due and not yet final, rejected or given up, at its end.
     pub in_flight: u64,
-    /// How far the generator itself was behind, if by a second or more. The other figures then say little about the network.
+    /// How far the generator itself was behind, if by a second or more. The other figures then say
+    /// little about the network.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub generator_late_s: Option<u64>,
     /// 99th percentile of `certified` for what was certified in it.
@@ -523,7 +544,8 @@ pub struct Overload {
     pub ratio: f64,
     /// Retryable refusals.
     pub refused: u64,
-    /// From the end of the overload until p99 over a second is under the bound again at 70 % of the maximum; `None`: it did not recover.
+    /// From the end of the overload until p99 over a second is under the bound again at 70 % of the
+    /// maximum; `None`: it did not recover.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recovered_after_s: Option<f64>,
     /// The seconds after the overload, from its end on.
@@ -591,7 +613,8 @@ pub struct Checks {
     pub equal_roots: Check,
     /// Every n-th payment's receipt, verified here from the committee's keys.
     pub receipts_checked: Check,
-    /// Balances and sequence numbers of a sample of accounts are those of the generator's own ledger.
+    /// Balances and sequence numbers of a sample of accounts are those of the generator's own
+    /// ledger.
     pub balances: Check,
 }
 

@@ -1,5 +1,5 @@
-//! `smt-bench testnet`, which `scripts/test testnet` calls and documents: processes that find each other through one bootnode,
-//! under the load of `smt-bench tps`.
+//! `smt-bench testnet`, which `scripts/test testnet` calls and documents: processes that find each
+//! other through one bootnode, under the load of `smt-bench tps`.
 //!
 //! | module | holds |
 //! | --- | --- |
@@ -82,9 +82,18 @@ pub struct Options {
 /// A check fails, a replica ends by itself, or the network does not come up.
 pub fn run(options: &Options) -> Result<()> {
     let Options { seconds, replace, .. } = *options;
-    ensure!(!options.kill_random || seconds >= 20, "--kill-random with --seconds {seconds}: 20 or more");
-    ensure!(!(options.late || replace) || seconds >= 60, "--late or --replace with --seconds {seconds}: 60 or more");
-    ensure!(!replace || (options.shards, options.replicas) == (3, 3), "--replace needs three shards of three replicas");
+    ensure!(
+        !options.kill_random || seconds >= 20,
+        "--kill-random with --seconds {seconds}: 20 or more"
+    );
+    ensure!(
+        !(options.late || replace) || seconds >= 60,
+        "--late or --replace with --seconds {seconds}: 60 or more"
+    );
+    ensure!(
+        !replace || (options.shards, options.replicas) == (3, 3),
+        "--replace needs three shards of three replicas"
+    );
     ensure!((0.0..1.0).contains(&options.loss), "--loss {}: a share, such as 0.01", options.loss);
     ensure!(options.from.as_ref().is_none_or(|from| from.is_file()), "--from: no such program");
     if let Some(dir) = &options.state {
@@ -107,12 +116,16 @@ fn run_in(options: &Options, dir: &Path) -> Result<()> {
     }?;
     network.urls().iter().try_for_each(|rpc| smt_harness::probe::check_blames_nobody(rpc))?;
     checks::same_cuts(&network.urls())?;
-    eprintln!("all {} replicas are ready and connected; {} kills, checks passed", network.count, network.kills);
+    eprintln!(
+        "all {} replicas are ready and connected; {} kills, checks passed",
+        network.count, network.kills
+    );
     Ok(())
 }
 
-/// Measures the network at rest, then runs `smt-bench tps` with more `flags`, which checks money, state roots, receipts and
-/// balances. Meanwhile it watches the global cuts and calls `scenario` with the time at which the load will end.
+/// Measures the network at rest, then runs `smt-bench tps` with more `flags`, which checks money,
+/// state roots, receipts and balances. Meanwhile it watches the global cuts and calls `scenario`
+/// with the time at which the load will end.
 fn under_load(
     network: &mut Network<'_>,
     seconds: u64,
@@ -124,14 +137,15 @@ fn under_load(
     checks::cost_at_rest(&urls, network.epoch_ms)?;
 
     // Elsewhere the generator has a machine of its own, so it gets priority where that is allowed.
-    let may_go_first = output(Command::new("nice").args(["-n", "-10", "nice"])).is_ok_and(|now| now.trim() == "-10");
+    let may_go_first = output(Command::new("nice").args(["-n", "-10", "nice"]))
+        .is_ok_and(|now| now.trim() == "-10");
     let mut tps = Command::new("nice");
     tps.args(["-n", if may_go_first { "-10" } else { "0" }]).arg(std::env::current_exe()?);
     let (endpoints, accounts) = (urls.join(","), network.payers());
     let cross = if shards > 1 { 0.2 } else { 0.0 };
     let flags = format!(
-        "tps --endpoints {endpoints} --seed 1 --accounts {accounts} \
-         --rate {rate} --duration {seconds} --warm-up 5 --cross-share {cross} {flags}"
+        "tps --endpoints {endpoints} --seed 1 --accounts {accounts} --rate {rate} --duration \
+         {seconds} --warm-up 5 --cross-share {cross} {flags}"
     );
     tps.args(flags.split_whitespace()).arg("--genesis").arg(network.home.path("net/genesis.bin"));
     tps.arg("--json").arg(&result);

@@ -1,5 +1,6 @@
-//! The generator against a network that is none: it takes every payment and reports all stages at once. Everything has to be accounted
-//! for, at a rate far above what a real network takes, for little CPU time.
+//! The generator against a network that is none: it takes every payment and reports all stages at
+//! once. Everything has to be accounted for, at a rate far above what a real network takes, for
+//! little CPU time.
 
 #![allow(
     clippy::unwrap_used,
@@ -32,7 +33,8 @@ use tokio_tungstenite::tungstenite::Message;
 
 const RATE: f64 = 10_000.0;
 const SECONDS: u64 = 3;
-/// Every n-th call is refused as a whole, once. Even a slow machine, which fills each call, makes more calls than that.
+/// Every n-th call is refused as a whole, once. Even a slow machine, which fills each call, makes
+/// more calls than that.
 const REFUSED: u64 = 25;
 /// The limit against hangs, in nanoseconds.
 const LONG_NS: u64 = 120_000_000_000;
@@ -50,13 +52,19 @@ fn every_payment_is_accounted_for() {
 #[ignore = "asserts a time: scripts/test release"]
 fn timed_every_payment_is_accounted_for_at_little_cost() {
     let each_us = generate(Rules::new(3, Some(0), 10_000_000_000, 0), Duration::from_secs(5));
-    // About 8 µs together where nobody else has the machine; what caches and neighbours add is not ours to bound tightly.
+    // About 8 µs together where nobody else has the machine; what caches and neighbours add is not
+    // ours to bound tightly.
     assert!(each_us.iter().sum::<f64>() < 60.0, "{each_us:?}");
 }
 
-/// Runs the load and checks its counts. Returns the CPU time for a payment of the generator and of its sockets, in microseconds.
+/// Runs the load and checks its counts. Returns the CPU time for a payment of the generator and of
+/// its sockets, in microseconds.
 fn generate(rules: Rules, settle: Duration) -> [f64; 2] {
-    let fake = tokio::runtime::Builder::new_multi_thread().worker_threads(2).thread_name("fake").enable_all().build();
+    let fake = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(2)
+        .thread_name("fake")
+        .enable_all()
+        .build();
     let fake = fake.unwrap();
     let rpc = fake.block_on(serve());
     let plan = Plan { seed: 1, cross_share: 0.0, hot_share: 0.0, hot_accounts: 0 };
@@ -67,8 +75,11 @@ fn generate(rules: Rules, settle: Duration) -> [f64; 2] {
     };
     let mut accounts = Accounts::derive(NetworkId(1), 0, 5_000, plan, key);
     accounts.sign_ahead(SECONDS * 10_000, u64::MAX);
-    let sockets =
-        tokio::runtime::Builder::new_multi_thread().worker_threads(1).thread_name("sockets").enable_all().build();
+    let sockets = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(1)
+        .thread_name("sockets")
+        .enable_all()
+        .build();
     let runtime = sockets.unwrap();
     let place = |replica| Endpoint { shard: 0, replica, client: client(rpc) };
     let (events, received) = mpsc::channel();
@@ -119,7 +130,8 @@ async fn serve() -> SocketAddr {
         while let Ok((stream, _)) = listener.accept().await {
             let subscribers = subscribers.clone();
             tokio::spawn(async move {
-                let (mut sink, mut calls) = tokio_tungstenite::accept_async(stream).await.unwrap().split();
+                let (mut sink, mut calls) =
+                    tokio_tungstenite::accept_async(stream).await.unwrap().split();
                 let (out, mut queue) = unbounded_channel::<String>();
                 tokio::spawn(async move {
                     while let Some(text) = queue.recv().await {
@@ -141,14 +153,16 @@ fn answer(text: &str, out: &UnboundedSender<String>, subscribers: &Subscribers) 
     let id = call["id"].as_u64().unwrap();
     if call["method"] == "smt_subscribe" {
         subscribers.lock().unwrap().push(out.clone());
-        out.send(format!(r#"{{"jsonrpc":"2.0","id":{id},"result":{{"subscription":"1"}}}}"#)).unwrap();
+        out.send(format!(r#"{{"jsonrpc":"2.0","id":{id},"result":{{"subscription":"1"}}}}"#))
+            .unwrap();
         return;
     }
     let payments = call["params"]["payments"].as_array().unwrap();
     if id.is_multiple_of(REFUSED) {
         let refused = r#"{"error":{"code":-32005,"message":"full","data":{"kind":"overloaded","retryable":true}}}"#;
         let outcomes = vec![refused; payments.len()].join(",");
-        out.send(format!(r#"{{"jsonrpc":"2.0","id":{id},"result":{{"outcomes":[{outcomes}]}}}}"#)).unwrap();
+        out.send(format!(r#"{{"jsonrpc":"2.0","id":{id},"result":{{"outcomes":[{outcomes}]}}}}"#))
+            .unwrap();
         return;
     }
     let ids: Vec<String> = payments
@@ -158,9 +172,14 @@ fn answer(text: &str, out: &UnboundedSender<String>, subscribers: &Subscribers) 
             SignedPayment::from_bytes(&bytes, MAX_PAYMENT_BYTES).unwrap().payment.id().to_string()
         })
         .collect();
-    let taken = |id: &String| format!(r#"{{"result":{{"id":"{id}","stage":"received","shard":"root"}}}}"#);
+    let taken =
+        |id: &String| format!(r#"{{"result":{{"id":"{id}","stage":"received","shard":"root"}}}}"#);
     let outcomes: Vec<String> = ids.iter().map(taken).collect();
-    out.send(format!(r#"{{"jsonrpc":"2.0","id":{id},"result":{{"outcomes":[{}]}}}}"#, outcomes.join(","))).unwrap();
+    out.send(format!(
+        r#"{{"jsonrpc":"2.0","id":{id},"result":{{"outcomes":[{}]}}}}"#,
+        outcomes.join(",")
+    ))
+    .unwrap();
     let list = format!("\"{}\"", ids.join("\",\""));
     for subscriber in subscribers.lock().unwrap().iter() {
         for stage in ["certified", "final", "snapshotted"] {

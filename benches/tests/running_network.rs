@@ -1,6 +1,12 @@
-//! `smt-bench` against a network that it has not started. The book's page for operators has its own test, in `node/tests/all/testnet_guide.rs`.
+//! `smt-bench` against a network that it has not started. The book's page for operators has its own
+//! test, in `node/tests/all/testnet_guide.rs`.
 
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::indexing_slicing,
+    clippy::arithmetic_side_effects,
+    reason = "tests"
+)]
 
 use std::path::Path;
 use std::process::Command;
@@ -40,13 +46,19 @@ impl Network {
         let key = hex::encode(smt_genesis::load_account(1, ShardAddress::ROOT, 0).seed());
         smt_base::durable::create(&dir.path().join("key"), key.as_bytes()).unwrap();
         let mut command = Command::new(Path::new(BENCH).with_file_name("smt-node"));
-        let line =
-            format!("dev --json --shards 1 --prove=false --rpc-port 0 --state state --balance {BALANCE} {flags}");
+        let line = format!(
+            "dev --json --shards 1 --prove=false --rpc-port 0 --state state --balance {BALANCE} \
+             {flags}"
+        );
         command.args(line.split_whitespace()).envs(settings.iter().copied()).current_dir(&dir);
         let node = Process::spawn("the network", command, None).unwrap();
         let ready: Value = node.ready(LONG).unwrap();
-        let urls: Vec<String> =
-            ready["rpc"].as_array().unwrap().iter().map(|one| one["url"].as_str().unwrap().into()).collect();
+        let urls: Vec<String> = ready["rpc"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|one| one["url"].as_str().unwrap().into())
+            .collect();
         urls.iter().for_each(|url| probe::wait_ready(url, LONG).unwrap());
         Network { _node: node, urls, dir }
     }
@@ -54,9 +66,13 @@ impl Network {
     /// The exit code, standard output and standard error of `smt-bench`.
     fn bench(&self, line: &str) -> (i32, String, String) {
         let mut command = Command::new(BENCH);
-        command.args(line.split_whitespace()).args(["--endpoints", &self.urls.join(",")]).current_dir(&self.dir);
+        command
+            .args(line.split_whitespace())
+            .args(["--endpoints", &self.urls.join(",")])
+            .current_dir(&self.dir);
         let output = command.env("SSL_CERT_FILE", format!("{TLS}/ca.pem")).output().unwrap();
-        let [out, errors] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+        let [out, errors] =
+            [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
         println!("$ smt-bench {line}\n{errors}");
         (output.status.code().unwrap(), out, errors)
     }
@@ -80,17 +96,25 @@ async fn behind_tls(url: &str) -> String {
     let certificate = CertificateDer::from_pem_file(format!("{TLS}/server.pem")).unwrap();
     let key = PrivateKeyDer::from_pem_file(format!("{TLS}/server.key")).unwrap();
     #[allow(deprecated, reason = "the workspace uses ring")]
-    let config = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let config = rustls::ServerConfig::builder_with_provider(Arc::new(
+        rustls::crypto::ring::default_provider(),
+    ));
     let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
-    let acceptor = tokio_rustls::TlsAcceptor::from(Arc::new(config.with_single_cert(vec![certificate], key).unwrap()));
-    let (listener, node) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), url.replace("http://", ""));
+    let acceptor = tokio_rustls::TlsAcceptor::from(Arc::new(
+        config.with_single_cert(vec![certificate], key).unwrap(),
+    ));
+    let (listener, node) =
+        (TcpListener::bind("127.0.0.1:0").await.unwrap(), url.replace("http://", ""));
     let port = listener.local_addr().unwrap().port();
     tokio::spawn(async move {
         while let Ok((client, _)) = listener.accept().await {
             let (acceptor, node) = (acceptor.clone(), node.clone());
             tokio::spawn(async move {
-                tokio::io::copy_bidirectional(&mut acceptor.accept(client).await?, &mut TcpStream::connect(node).await?)
-                    .await
+                tokio::io::copy_bidirectional(
+                    &mut acceptor.accept(client).await?,
+                    &mut TcpStream::connect(node).await?,
+                )
+                .await
             });
         }
     });
@@ -104,7 +128,8 @@ fn one_key_funds_two_runs_over_tls_and_loses_only_the_fees() {
     let target = Target::at(&network.urls, None).unwrap();
     let runtime = tokio::runtime::Runtime::new().unwrap();
     network.urls = network.urls.iter().map(|url| runtime.block_on(behind_tls(url))).collect();
-    let (key, fee) = (smt_genesis::load_account(1, ShardAddress::ROOT, 0), target.genesis.limits.fee().0);
+    let (key, fee) =
+        (smt_genesis::load_account(1, ShardAddress::ROOT, 0), target.genesis.limits.fee().0);
     let held = || target.account(&key.public().address()).unwrap();
 
     assert!(network.refusal("tps --accounts 30").contains("--key-file"));
@@ -125,8 +150,13 @@ fn one_key_funds_two_runs_over_tls_and_loses_only_the_fees() {
     assert_eq!(network.bench("refund --key-file key").0, 0);
     // The grant, the top-ups, the load and the refunds.
     let left = BALANCE - (1 + 30 + 120 + 30) * fee;
-    eventually("the refund", LONG, || if held().balance == left { Ok(()) } else { Err(held().balance) }).unwrap();
-    assert!(fee > 0 && network.bench("refund --key-file key").1.starts_with("returned 0 base units"));
+    eventually("the refund", LONG, || {
+        if held().balance == left { Ok(()) } else { Err(held().balance) }
+    })
+    .unwrap();
+    assert!(
+        fee > 0 && network.bench("refund --key-file key").1.starts_with("returned 0 base units")
+    );
 }
 
 #[test]
@@ -134,29 +164,43 @@ fn one_key_funds_two_runs_over_tls_and_loses_only_the_fees() {
 fn a_rate_limit_is_named_first_and_an_exempt_generator_meets_none() {
     let flags = "--accounts 300 --rate 100 --warm-up 0 --duration 4";
     let limited = [REMOTE, ("SMT_RPC_RATE_PER_S", "200"), ("SMT_RPC_RATE_BURST_MS", "1000")];
-    let (code, report, _) =
-        Network::start("--accounts 300", &limited).bench(&format!("tps {flags} --give-up 1 --require rate>=95"));
+    let (code, report, _) = Network::start("--accounts 300", &limited)
+        .bench(&format!("tps {flags} --give-up 1 --require rate>=95"));
     let first = report.split("\n\n").next().unwrap();
-    assert!(code == 99 && first.contains("rpc.rate_per_s") && first.contains("rpc.exempt"), "{code}: {report}");
+    assert!(
+        code == 99 && first.contains("rpc.rate_per_s") && first.contains("rpc.exempt"),
+        "{code}: {report}"
+    );
 
     let network = Network::start("--accounts 300", &[&limited[..], &[EXEMPT]].concat());
     let (run, _) = network.tps(&format!("{flags} --give-up 60 --require failed<=0"));
-    assert!(run.limit.unwrap().cause != Cause::RateLimit && !run.counts.refusals.contains_key("rate_limited"));
+    assert!(
+        run.limit.unwrap().cause != Cause::RateLimit
+            && !run.counts.refusals.contains_key("rate_limited")
+    );
 }
 
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn the_load_calls_an_object() {
     let network = Network::start("--accounts 30", &[]);
-    let table = smt_api::Client::new(&network.urls[0]).call::<GetNodeInfo>(&Empty {}).unwrap().object;
-    let flags = format!("--accounts 30 --rate 5 --warm-up 0 --duration 3 --give-up 60 --call-rate 20 --call {table}");
+    let table =
+        smt_api::Client::new(&network.urls[0]).call::<GetNodeInfo>(&Empty {}).unwrap().object;
+    let flags = format!(
+        "--accounts 30 --rate 5 --warm-up 0 --duration 3 --give-up 60 --call-rate 20 --call \
+         {table}"
+    );
     assert!(network.refusal(&format!("tps {flags} sum")).contains("those are: "));
     assert!(network.refusal(&format!("tps {flags} add n")).contains("add takes 2 arguments"));
     let calls = network.tps(&format!("{flags} add n 2 --require failed<=0")).0.calls.unwrap();
     assert_eq!(calls.latency_ms.unwrap().count, 60);
     let mut read = Command::new(Path::new(BENCH).with_file_name("smt-node"));
     read.args(
-        format!("object call {table} add n 0 --key-file key --wallet-dir wallet --rpc {}", network.urls[0]).split(' '),
+        format!(
+            "object call {table} add n 0 --key-file key --wallet-dir wallet --rpc {}",
+            network.urls[0]
+        )
+        .split(' '),
     );
     // One more call comes before the load.
     assert_eq!(smt_harness::output(read.current_dir(&network.dir)).unwrap().trim(), "122");
@@ -167,7 +211,10 @@ fn the_load_calls_an_object() {
 fn timed_an_exempt_generator_reaches_nine_tenths_of_its_local_rate() {
     let rate = |settings: &[(&str, &str)]| {
         let network = Network::start("--accounts 12000", settings);
-        network.tps("--accounts 12000 --closed 4000 --warm-up 2 --duration 6").0.certified_per_second
+        network
+            .tps("--accounts 12000 --closed 4000 --warm-up 2 --duration 6")
+            .0
+            .certified_per_second
     };
     let mut ratios = [(); 3].map(|()| rate(&[REMOTE, EXEMPT]) / rate(&[]));
     ratios.sort_by(f64::total_cmp);

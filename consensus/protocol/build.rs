@@ -1,6 +1,7 @@
 //! Builds the planted bugs into the development profile, and keeps them out of releases.
 //!
-//! A feature cannot depend on the profile, and switching one would make cargo optimise this crate and all that use it a second time.
+//! A feature cannot depend on the profile, and switching one would make cargo optimise this crate
+//! and all that use it a second time.
 #![expect(clippy::disallowed_methods, reason = "cargo passes the profile in the environment")]
 
 fn main() {

@@ -23,7 +23,8 @@ use tokio::sync::Notify;
 
 use crate::codec::{Codec, Reading};
 use crate::config::{
-    OTHER_PEER_REQUESTS_MAX, OTHER_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX, SpawnError, SwarmConfig, TOPICS_MAX,
+    OTHER_PEER_REQUESTS_MAX, OTHER_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX, SpawnError, SwarmConfig,
+    TOPICS_MAX,
 };
 use crate::handle::Shared;
 use crate::handshake::members_only::MembersOnly;
@@ -37,13 +38,15 @@ type Gossip = gossipsub::Behaviour<gossipsub::IdentityTransform, TopicFilter>;
 
 /// Streams that the peer has finished and we have not.
 const STREAMS_SPARE: usize = 4;
-/// Streams of such a peer: two for pings, its requests, and as many that are ending. Each may hold 256 KiB that nobody reads.
+/// Streams of such a peer: two for pings, its requests, and as many that are ending. Each may hold
+/// 256 KiB that nobody reads.
 const OTHER_PEER_STREAMS_MAX: usize = 2 + 3 * OTHER_PEER_REQUESTS_MAX;
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
-    /// First, because it denies connections. A `request_response` before it would keep those for ever, and lose requests on them.
+    /// First, because it denies connections. A `request_response` before it would keep those for
+    /// ever, and lose requests on them.
     pub(crate) talk: MembersOnly<Talk>,
     pub(crate) ping: ping::Behaviour,
     /// Requests between members and other peers.
@@ -58,8 +61,8 @@ pub(crate) struct Talk {
     pub(crate) messages: messages::Behaviour,
 }
 
-/// Runs connection tasks on the ambient runtime and reports a panic. libp2p itself would keep the connection as established for ever, since
-/// the task that should report its end is gone.
+/// Runs connection tasks on the ambient runtime and reports a panic. libp2p itself would keep the
+/// connection as established for ever, since the task that should report its end is gone.
 struct Watched(Arc<Notify>);
 
 impl Executor for Watched {
@@ -73,7 +76,8 @@ impl Executor for Watched {
     }
 }
 
-/// A swarm that listens nowhere yet. `panicked` is notified when a connection task dies; messages come from `shared` and go to `delivery`.
+/// A swarm that listens nowhere yet. `panicked` is notified when a connection task dies; messages
+/// come from `shared` and go to `delivery`.
 pub(crate) fn build(
     config: &SwarmConfig,
     panicked: Arc<Notify>,
@@ -84,9 +88,11 @@ pub(crate) fn build(
     let settings = swarm::Config::with_executor(Watched(panicked))
         // Default 10 s: peers of a quiet network would disconnect and dial again without end.
         .with_idle_connection_timeout(Duration::from_secs(24 * 3_600))
-        // Default 128, each with its own buffers. Honest peers name their protocol at once and need few.
+        // Default 128, each with its own buffers. Honest peers name their protocol at once and need
+        // few.
         .with_max_negotiating_inbound_streams(32)
-        // A stream that offers one protocol names it with its first bytes and does not wait for the answer: one round trip less per question.
+        // A stream that offers one protocol names it with its first bytes and does not wait for the
+        // answer: one round trip less per question.
         .with_substream_upgrade_protocol_override(Version::V1Lazy);
     let peer = config.keypair.public().to_peer_id();
     let transport = transport(config, streams, shared)?;
@@ -99,10 +105,11 @@ pub(crate) fn transport(
     streams: usize,
     shared: &Arc<Shared>,
 ) -> Result<Boxed<(PeerId, StreamMuxerBox)>, SpawnError> {
-    let noise =
-        noise::Config::new(&config.keypair).map_err(|e| SpawnError::Config { reason: format!("noise: {e}") })?;
+    let noise = noise::Config::new(&config.keypair)
+        .map_err(|e| SpawnError::Config { reason: format!("noise: {e}") })?;
     let mut mux = yamux::Config::default();
-    // Default 512: a peer may fill a window of 256 KiB on each of its streams before we read a byte of it.
+    // Default 512: a peer may fill a window of 256 KiB on each of its streams before we read a byte
+    // of it.
     mux.set_max_num_streams(streams.saturating_mul(2).saturating_add(16));
     let mut mux_other = yamux::Config::default();
     mux_other.set_max_num_streams(OTHER_PEER_STREAMS_MAX);
@@ -113,7 +120,8 @@ pub(crate) fn transport(
         mux,
         mux_other,
     });
-    // Nagle's algorithm would hold a vote back for the acknowledgement of the one before it, up to 40 ms.
+    // Nagle's algorithm would hold a vote back for the acknowledgement of the one before it, up to
+    // 40 ms.
     let shared = Arc::clone(shared);
     Ok(tcp::tokio::Transport::new(tcp::Config::new().nodelay(true))
         .map(move |socket, _| Counted { socket, shared })
@@ -162,9 +170,11 @@ fn behaviour(
             .with_max_concurrent_streams(OTHER_PEER_REQUESTS_MAX),
     );
     let ping = ping::Config::new()
-        // Two lost pings end a connection. Until then a link that has healed waits for TCP's next attempt, which can take half a minute.
+        // Two lost pings end a connection. Until then a link that has healed waits for TCP's next
+        // attempt, which can take half a minute.
         .with_interval(Duration::from_secs(5))
-        // Longer than a machine busy proving leaves a task waiting: a false alarm costs a connection.
+        // Longer than a machine busy proving leaves a task waiting: a false alarm costs a
+        // connection.
         .with_timeout(Duration::from_secs(20));
     let messages = messages::Behaviour::new(Parts {
         protocol: name("messages")?,
@@ -174,7 +184,13 @@ fn behaviour(
     });
     let talk = Talk { exchange, gossip: gossip(config)?, messages };
     let others_max = usize::try_from(config.limits.other_peers_max).unwrap_or(usize::MAX);
-    let talk = MembersOnly::new(talk, Arc::clone(shared), Arc::clone(&config.admission), others_max, config.ask_only);
+    let talk = MembersOnly::new(
+        talk,
+        Arc::clone(shared),
+        Arc::clone(&config.admission),
+        others_max,
+        config.ask_only,
+    );
     Ok(Behaviour { talk, ping: ping::Behaviour::new(ping), other_exchange })
 }
 
@@ -185,23 +201,31 @@ fn gossip(config: &SwarmConfig) -> Result<Gossip, SpawnError> {
     let refused = |reason: String| SpawnError::Config { reason: format!("gossip: {reason}") };
     let settings = gossipsub::ConfigBuilder::default()
         .protocol_id_prefix(format!("{}/gossip", config.network.prefix()))
-        // Default 5 s: no mesh, and so no forwarding, in the first five seconds of a development network that should be up by then.
-        .heartbeat_initial_delay(if config.loopback { Duration::from_millis(150) } else { HEARTBEAT })
+        // Default 5 s: no mesh, and so no forwarding, in the first five seconds of a development
+        // network that should be up by then.
+        .heartbeat_initial_delay(if config.loopback {
+            Duration::from_millis(150)
+        } else {
+            HEARTBEAT
+        })
         .heartbeat_interval(HEARTBEAT)
-        // A message can be accepted as long as it is in the history: 15 s for the application to judge it, default 5.
+        // A message can be accepted as long as it is in the history: 15 s for the application to
+        // judge it, default 5.
         .history_length(15)
         .history_gossip(3)
-        // Payloads authenticate themselves; a signature of the publisher would cost a check per hop and say nothing.
+        // Payloads authenticate themselves; a signature of the publisher would cost a check per hop
+        // and say nothing.
         .validation_mode(gossipsub::ValidationMode::Anonymous)
         // Off by default: bytes would be passed on before anyone has judged them.
         .validate_messages()
-        // Default is source and sequence number, so the same header from two replicas would travel twice. The topic is part of it, since
-        // equal bytes on two topics are two messages.
+        // Default is source and sequence number, so the same header from two replicas would travel
+        // twice. The topic is part of it, since equal bytes on two topics are two messages.
         .message_id_fn(message_id)
         .max_transmit_size(64 << 10)
-        // Default 6 (5 to 12), meant for thousands of peers. Among 27 peers, four deliver every message for 40 % less CPU; lazy gossip
-        // fetches what the mesh misses. Publishing to all neighbours (flood, the default) stays on: with it off, 27 swarms
-        // right after their start missed messages.
+        // Default 6 (5 to 12), meant for thousands of peers. Among 27 peers, four deliver every
+        // message for 40 % less CPU; lazy gossip fetches what the mesh misses. Publishing to all
+        // neighbours (flood, the default) stays on: with it off, 27 swarms right after their start
+        // missed messages.
         .mesh_n(4)
         .mesh_n_low(3)
         .mesh_n_high(8)
@@ -210,16 +234,24 @@ fn gossip(config: &SwarmConfig) -> Result<Gossip, SpawnError> {
         .connection_handler_queue_len(256)
         .build()
         .map_err(|e| refused(e.to_string()))?;
-    let topics: Vec<gossipsub::IdentTopic> = config.topics.iter().map(gossipsub::IdentTopic::new).collect();
-    // Subscriptions to topics that are not ours are not even noted, so peers cannot fill our tables with them.
+    let topics: Vec<gossipsub::IdentTopic> =
+        config.topics.iter().map(gossipsub::IdentTopic::new).collect();
+    // Subscriptions to topics that are not ours are not even noted, so peers cannot fill our tables
+    // with them.
     let filter = gossipsub::MaxCountSubscriptionFilter {
         filter: gossipsub::WhitelistSubscriptionFilter(topics.iter().map(|t| t.hash()).collect()),
         max_subscribed_topics: TOPICS_MAX,
         max_subscriptions_per_request: TOPICS_MAX,
     };
-    let mut gossip = Gossip::new_with_subscription_filter(gossipsub::MessageAuthenticity::Anonymous, settings, filter)
-        .map_err(|e| refused(e.to_owned()))?;
-    gossip.with_peer_score(scores(&topics), gossipsub::PeerScoreThresholds::default()).map_err(refused)?;
+    let mut gossip = Gossip::new_with_subscription_filter(
+        gossipsub::MessageAuthenticity::Anonymous,
+        settings,
+        filter,
+    )
+    .map_err(|e| refused(e.to_owned()))?;
+    gossip
+        .with_peer_score(scores(&topics), gossipsub::PeerScoreThresholds::default())
+        .map_err(refused)?;
     for topic in &topics {
         gossip.subscribe(topic).map_err(|e| refused(format!("topic {topic}: {e}")))?;
     }
@@ -230,17 +262,20 @@ fn gossip(config: &SwarmConfig) -> Result<Gossip, SpawnError> {
 fn scores(topics: &[gossipsub::IdentTopic]) -> gossipsub::PeerScoreParams {
     let topic = gossipsub::TopicScoreParams {
         topic_weight: 1.0,
-        // Up to 3 points after five minutes, 20 for bringing news first: never enough to outweigh two invalid messages.
+        // Up to 3 points after five minutes, 20 for bringing news first: never enough to outweigh
+        // two invalid messages.
         time_in_mesh_weight: 0.01,
         time_in_mesh_quantum: Duration::from_secs(1),
         time_in_mesh_cap: 300.0,
         first_message_deliveries_weight: 0.5,
         first_message_deliveries_decay: 0.9,
         first_message_deliveries_cap: 40.0,
-        // The mesh delivery penalties expect a steady flow. On a topic with one message an epoch they would punish every honest peer.
+        // The mesh delivery penalties expect a steady flow. On a topic with one message an epoch
+        // they would punish every honest peer.
         mesh_message_deliveries_weight: 0.0,
         mesh_failure_penalty_weight: 0.0,
-        // Grows with the square: the second rejected message within a minute makes the peer unheard for a while.
+        // Grows with the square: the second rejected message within a minute makes the peer unheard
+        // for a while.
         invalid_message_deliveries_weight: -30.0,
         invalid_message_deliveries_decay: 0.97,
         ..gossipsub::TopicScoreParams::default()
@@ -248,8 +283,9 @@ fn scores(topics: &[gossipsub::IdentTopic]) -> gossipsub::PeerScoreParams {
     gossipsub::PeerScoreParams {
         topics: topics.iter().map(|name| (name.hash(), topic.clone())).collect::<HashMap<_, _>>(),
         topic_score_cap: 50.0,
-        // Default −5 · surplus² for more than 10 peers on one address: meant against one attacker with many names, which the handshake keeps out.
-        // With 15 replicas on one machine all would be below the graylist threshold.
+        // Default −5 · surplus² for more than 10 peers on one address: meant against one attacker
+        // with many names, which the handshake keeps out. With 15 replicas on one machine all would
+        // be below the graylist threshold.
         ip_colocation_factor_weight: 0.0,
         // Broken promises happen to honest peers on a busy machine; only a habit counts.
         behaviour_penalty_threshold: 6.0,
@@ -267,8 +303,9 @@ fn message_id(message: &gossipsub::Message) -> gossipsub::MessageId {
     gossipsub::MessageId::from(hasher.finalize().as_bytes().to_vec())
 }
 
-/// Refuses a port that is in use. libp2p sets SO_REUSEPORT, so two nodes with one configuration would share the port, and each would get half of
-/// the connections. A plain socket shows the conflict.
+/// Refuses a port that is in use. libp2p sets SO_REUSEPORT, so two nodes with one configuration
+/// would share the port, and each would get half of the connections. A plain socket shows the
+/// conflict.
 pub(crate) fn check_port_free(addr: &Multiaddr) -> Result<(), SpawnError> {
     let mut parts = addr.iter();
     let ip = match parts.next() {

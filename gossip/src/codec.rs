@@ -4,8 +4,9 @@
 //! question = answer = length: u32 LE · body
 //! ```
 //!
-//! Buffers grow with the bytes that arrive, not with the announced length: a peer has to send a megabyte to make us hold one. Bodies above
-//! [`FREE_BYTES`] use one budget for all peers, which one-way messages use too.
+//! Buffers grow with the bytes that arrive, not with the announced length: a peer has to send a
+//! megabyte to make us hold one. Bodies above [`FREE_BYTES`] use one budget for all peers, which
+//! one-way messages use too.
 
 use std::{io, sync::Arc};
 
@@ -94,7 +95,12 @@ impl request_response::Codec for Codec {
         read_body(io, checked_length(length, RESPONSE_BYTES_MAX)?).await
     }
 
-    async fn write_request<T>(&mut self, _: &StreamProtocol, io: &mut T, request: Request) -> io::Result<()>
+    async fn write_request<T>(
+        &mut self,
+        _: &StreamProtocol,
+        io: &mut T,
+        request: Request,
+    ) -> io::Result<()>
     where
         T: AsyncWrite + Unpin + Send,
     {
@@ -105,7 +111,12 @@ impl request_response::Codec for Codec {
         write_all(io, &length, &body).await
     }
 
-    async fn write_response<T>(&mut self, _: &StreamProtocol, io: &mut T, response: Bytes) -> io::Result<()>
+    async fn write_response<T>(
+        &mut self,
+        _: &StreamProtocol,
+        io: &mut T,
+        response: Bytes,
+    ) -> io::Result<()>
     where
         T: AsyncWrite + Unpin + Send,
     {
@@ -165,7 +176,10 @@ mod tests {
     const NAME: StreamProtocol = StreamProtocol::new("/test");
 
     fn read(bytes: &[u8]) -> io::Result<Request> {
-        block_on(Codec::new(Reading::new(1 << 20), REQUEST_BYTES_MAX).read_request(&NAME, &mut Cursor::new(bytes)))
+        block_on(
+            Codec::new(Reading::new(1 << 20), REQUEST_BYTES_MAX)
+                .read_request(&NAME, &mut Cursor::new(bytes)),
+        )
     }
 
     #[test]
@@ -173,8 +187,13 @@ mod tests {
         for question in [&b""[..], b"a", &[7; 1_000]] {
             let mut wire = Cursor::new(Vec::new());
             let out = Request::Out(Bytes::copy_from_slice(question));
-            block_on(Codec::new(Reading::new(0), REQUEST_BYTES_MAX).write_request(&NAME, &mut wire, out)).unwrap();
-            let Request::Question(read, None) = read(wire.get_ref()).unwrap() else { panic!("kind changed") };
+            block_on(
+                Codec::new(Reading::new(0), REQUEST_BYTES_MAX).write_request(&NAME, &mut wire, out),
+            )
+            .unwrap();
+            let Request::Question(read, None) = read(wire.get_ref()).unwrap() else {
+                panic!("kind changed")
+            };
             assert_eq!(read, question);
         }
     }

@@ -10,7 +10,8 @@ use crate::handshake::{Admission, NetworkTag};
 pub const REQUEST_BYTES_MAX: usize = 4 << 20;
 /// Most bytes of a response's body.
 pub const RESPONSE_BYTES_MAX: usize = 8 << 20;
-/// Most bytes of a request from a peer that is no committee member. A follower forwards arguments of 64 KiB in hexadecimal.
+/// Most bytes of a request from a peer that is no committee member. A follower forwards arguments
+/// of 64 KiB in hexadecimal.
 pub const OTHER_REQUEST_BYTES_MAX: usize = 132 << 10;
 /// Most requests under way on the connection of a peer that is no committee member.
 pub const OTHER_PEER_REQUESTS_MAX: usize = 6;
@@ -18,7 +19,8 @@ pub const OTHER_PEER_REQUESTS_MAX: usize = 6;
 pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
 /// Most bytes of a gossiped body: libp2p's 64 KiB less room for the topic and the envelope.
 pub const GOSSIP_BODY_BYTES_MAX: usize = 63 << 10;
-/// Most topics of a swarm. Gossipsub ≥ 0.50 ignores subscriptions beyond 100 topics of a peer without a word, so more is refused at the start.
+/// Most topics of a swarm. Gossipsub ≥ 0.50 ignores subscriptions beyond 100 topics of a peer
+/// without a word, so more is refused at the start.
 pub const TOPICS_MAX: usize = 100;
 
 /// How a swarm is set up.
@@ -36,7 +38,8 @@ pub struct SwarmConfig {
     pub ask_only: bool,
     /// All peers may sit on the loopback address (development networks): quick first heartbeat.
     pub loopback: bool,
-    /// Gossip topics to subscribe to, at most [`TOPICS_MAX`]. Topics outside this list are neither heard nor published.
+    /// Gossip topics to subscribe to, at most [`TOPICS_MAX`]. Topics outside this list are neither
+    /// heard nor published.
     pub topics: Vec<String>,
     /// Bounds.
     pub limits: Limits,
@@ -47,7 +50,12 @@ impl SwarmConfig {
     ///
     /// `topics`: see [`Self::topics`].
     #[must_use]
-    pub fn loopback(keypair: Keypair, network: NetworkTag, admission: Arc<dyn Admission>, topics: &[&str]) -> Self {
+    pub fn loopback(
+        keypair: Keypair,
+        network: NetworkTag,
+        admission: Arc<dyn Admission>,
+        topics: &[&str],
+    ) -> Self {
         Self {
             keypair,
             listen: Multiaddr::from(IpAddr::from([127, 0, 0, 1])).with(Protocol::Tcp(0)),
@@ -80,14 +88,17 @@ impl fmt::Debug for SwarmConfig {
 pub struct Limits {
     /// One-way messages waiting per peer; the oldest is dropped beyond.
     pub outbox_count_max: usize,
-    /// Bytes of one-way messages waiting per peer; the oldest is dropped beyond. A message larger than this is refused.
+    /// Bytes of one-way messages waiting per peer; the oldest is dropped beyond. A message larger
+    /// than this is refused.
     pub outbox_bytes_max: usize,
     /// A one-way message that has waited longer for a slow link or a slow peer is dropped.
     pub message_age_max: Duration,
-    /// A new stream starts without the messages that have waited longer, and a receiver drops a stream that has stalled for longer. The
-    /// application retransmits what it still needs, so a backlog is mostly repetitions, which the peer would verify before anything new.
+    /// A new stream starts without the messages that have waited longer, and a receiver drops a
+    /// stream that has stalled for longer. The application retransmits what it still needs, so a
+    /// backlog is mostly repetitions, which the peer would verify before anything new.
     pub backlog_age_max: Duration,
-    /// Time for a request, its answer included, after which libp2p gives the stream up. Each 64 KiB of a one-way message may take as long.
+    /// Time for a request, its answer included, after which libp2p gives the stream up. Each 64 KiB
+    /// of a one-way message may take as long.
     pub stream_timeout: Duration,
     /// Our requests under way per peer.
     pub requests_per_peer_max: usize,
@@ -97,19 +108,22 @@ pub struct Limits {
     pub inbox_bytes_max: usize,
     /// Bytes of bodies above 132 KiB being read at one time, over all peers.
     pub reading_bytes_max: usize,
-    /// Inbound connections of peers that are no committee members. Beyond, the oldest of the address with most of them is closed.
+    /// Inbound connections of peers that are no committee members. Beyond, the oldest of the
+    /// address with most of them is closed.
     pub other_peers_max: u32,
-    /// Requests of such peers under way, over all of them; further ones are refused. Each connection may have six, so this bounds only what
-    /// closed connections leave behind.
+    /// Requests of such peers under way, over all of them; further ones are refused. Each
+    /// connection may have six, so this bounds only what closed connections leave behind.
     pub other_requests_max: usize,
-    /// Inbound connections whose hello is not done; further ones are refused, except a few from each address of the book. Each holds some
-    /// 100 KiB of buffers for [`Self::handshake_timeout`] at most.
+    /// Inbound connections whose hello is not done; further ones are refused, except a few from
+    /// each address of the book. Each holds some 100 KiB of buffers for [`Self::handshake_timeout`]
+    /// at most.
     pub pending_max: usize,
     /// Of these, from one address (IPv6: one network of 48 bits).
     pub pending_per_address_max: usize,
     /// Time for a new connection to finish its hello.
     pub handshake_timeout: Duration,
-    /// First wait before dialling again; doubles up to [`Self::backoff_max`], each drawn between half and the whole.
+    /// First wait before dialling again; doubles up to [`Self::backoff_max`], each drawn between
+    /// half and the whole.
     pub backoff_min: Duration,
     /// Longest wait before dialling again.
     pub backoff_max: Duration,
@@ -159,8 +173,9 @@ impl FromStr for PeerAddr {
     type Err = PeerAddrError;
 
     fn from_str(text: &str) -> Result<Self, PeerAddrError> {
-        let mut addr: Multiaddr =
-            text.parse().map_err(|source| PeerAddrError::Multiaddr { text: text.to_owned(), source })?;
+        let mut addr: Multiaddr = text
+            .parse()
+            .map_err(|source| PeerAddrError::Multiaddr { text: text.to_owned(), source })?;
         match addr.pop() {
             Some(Protocol::P2p(peer)) if !addr.is_empty() => Ok(Self { peer, addr }),
             _ => Err(PeerAddrError::NoPeer { text: text.to_owned() }),
@@ -227,5 +242,6 @@ pub enum SpawnError {
 /// # Errors
 /// [`SpawnError::Config`] if the key is refused.
 pub fn keypair_from_seed(seed: &mut [u8; 32]) -> Result<Keypair, SpawnError> {
-    Keypair::ed25519_from_bytes(seed).map_err(|error| SpawnError::Config { reason: format!("identity key: {error}") })
+    Keypair::ed25519_from_bytes(seed)
+        .map_err(|error| SpawnError::Config { reason: format!("identity key: {error}") })
 }

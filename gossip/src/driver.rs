@@ -28,8 +28,8 @@ mod start;
 
 pub use start::spawn;
 
-/// Of two peers that know each other, the one with the larger id dials this much later. So usually there is one connection and not two; each
-/// takes some 70 KiB at both ends.
+/// Of two peers that know each other, the one with the larger id dials this much later. So usually
+/// there is one connection and not two; each takes some 70 KiB at both ends.
 const SECOND_DIALLER_DELAY: Duration = Duration::from_secs(1);
 enum Exit {
     Stopped,
@@ -131,7 +131,8 @@ impl Driver {
         if link.connections > 0 {
             return;
         }
-        // New addresses do not shorten the wait after a failure. Otherwise each new address record would cause a dial.
+        // New addresses do not shorten the wait after a failure. Otherwise each new address record
+        // would cause a dial.
         match (link.failures, link.due) {
             (0, _) => self.schedule(peer, self.dial_delay(peer)),
             (_, Some(_)) => {}
@@ -142,7 +143,8 @@ impl Driver {
         }
     }
 
-    /// A peer has left the address book: its connections are closed, and its state is dropped with the last of them.
+    /// A peer has left the address book: its connections are closed, and its state is dropped with
+    /// the last of them.
     fn dismiss(&mut self, swarm: &mut Swarm<Behaviour>, peer: PeerId) {
         if self.shared.book().peers.get(&peer).is_some_and(|entry| !entry.addrs.is_empty()) {
             // Added again meanwhile.
@@ -185,7 +187,9 @@ impl Driver {
 
     fn on_command(&mut self, swarm: &mut Swarm<Behaviour>, command: Command) {
         match command {
-            Command::Request { peer, body, as_other, answer } => self.ask(swarm, peer, body, as_other, answer),
+            Command::Request { peer, body, as_other, answer } => {
+                self.ask(swarm, peer, body, as_other, answer)
+            }
             Command::Publish { topic, body } => {
                 let topic = libp2p::gossipsub::TopicHash::from_raw(topic);
                 match swarm.behaviour_mut().talk.inner.gossip.publish(topic, body) {
@@ -214,11 +218,17 @@ impl Driver {
         let refusal = match link {
             // libp2p would dial without addresses and keep the request meanwhile.
             None => RequestError::NotConnected,
-            Some(link) if link.questions >= self.config.limits.requests_per_peer_max => RequestError::Busy,
+            Some(link) if link.questions >= self.config.limits.requests_per_peer_max => {
+                RequestError::Busy
+            }
             Some(link) => {
                 link.questions = link.questions.saturating_add(1);
                 let behaviour = swarm.behaviour_mut();
-                let ask = if as_other { &mut behaviour.other_exchange } else { &mut behaviour.talk.inner.exchange };
+                let ask = if as_other {
+                    &mut behaviour.other_exchange
+                } else {
+                    &mut behaviour.talk.inner.exchange
+                };
                 let request_id = ask.send_request(&peer, Request::Out(body));
                 self.pending.insert(QuestionId { as_other, request_id }, Question { peer, answer });
                 return;
@@ -237,11 +247,12 @@ impl Driver {
                 drop(swarm.behaviour_mut().other_exchange.send_response(channel, body))
             }
             Answer::Verdict(id, verdict) => {
-                let known = swarm.behaviour_mut().talk.inner.gossip.report_message_validation_result(
-                    &id.message,
-                    &id.source,
-                    verdict.into(),
-                );
+                let known = swarm
+                    .behaviour_mut()
+                    .talk
+                    .inner
+                    .gossip
+                    .report_message_validation_result(&id.message, &id.source, verdict.into());
                 if !known {
                     tracing::debug!("verdict on a message that is no longer kept");
                 }
@@ -267,7 +278,13 @@ impl Driver {
     }
 
     fn dial(&mut self, swarm: &mut Swarm<Behaviour>, peer: PeerId) {
-        let addrs = self.shared.book().peers.get(&peer).map(|entry| entry.addrs.clone()).unwrap_or_default();
+        let addrs = self
+            .shared
+            .book()
+            .peers
+            .get(&peer)
+            .map(|entry| entry.addrs.clone())
+            .unwrap_or_default();
         if addrs.is_empty() {
             return;
         }
@@ -275,8 +292,8 @@ impl Driver {
             // Not `Disconnected`: another peer may be connected with this id, which does not count.
             .condition(PeerCondition::NotDialing)
             .addresses(addrs)
-            // libp2p dials from the listening port by default. That helps against NATs, but a new connection can collide with the remains of
-            // the last one.
+            // libp2p dials from the listening port by default. That helps against NATs, but a new
+            // connection can collide with the remains of the last one.
             .allocate_new_port()
             .build();
         if let Err(error) = swarm.dial(options) {
@@ -311,7 +328,8 @@ impl Driver {
         }
     }
 
-    /// Exponential in the failures, and random between half and the whole, so that peers do not all come back at once.
+    /// Exponential in the failures, and random between half and the whole, so that peers do not all
+    /// come back at once.
     fn backoff(&mut self, peer: PeerId) -> Duration {
         let limits = &self.config.limits;
         let failures = self.links.get(&peer).map_or(0, |link| link.failures);

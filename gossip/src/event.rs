@@ -27,7 +27,8 @@ pub enum SwarmEvent {
         /// For the response. Dropping it unused tells the sender at once.
         reply: ReplySlot,
     },
-    /// A request of a peer that is no committee member, at most [`crate::Limits::other_requests_max`] at a time.
+    /// A request of a peer that is no committee member, at most
+    /// [`crate::Limits::other_requests_max`] at a time.
     OtherRequest {
         /// The sender; the connection proves it.
         from: PeerId,
@@ -38,7 +39,8 @@ pub enum SwarmEvent {
         /// For the response. Dropping it unused tells the sender at once.
         reply: ReplySlot,
     },
-    /// A gossiped message. It is passed on after [`crate::SwarmHandle::report`] accepts it. Our own messages do not come back.
+    /// A gossiped message. It is passed on after [`crate::SwarmHandle::report`] accepts it. Our own
+    /// messages do not come back.
     Gossip {
         /// The peer that passed it on, not the author.
         from: PeerId,
@@ -108,7 +110,8 @@ impl ReplySlot {
     /// Sends the response. It is lost if the other side has given up.
     ///
     /// # Errors
-    /// [`ReplyError`] if the body is above [`RESPONSE_BYTES_MAX`]; the other side then learns that there is no response.
+    /// [`ReplyError`] if the body is above [`RESPONSE_BYTES_MAX`]; the other side then learns that
+    /// there is no response.
     pub fn send(self, body: Bytes) -> Result<(), ReplyError> {
         if body.len() > RESPONSE_BYTES_MAX {
             return Err(ReplyError { got: body.len(), max: RESPONSE_BYTES_MAX });
@@ -121,7 +124,8 @@ impl ReplySlot {
     }
 }
 
-/// Answers of the application. The queue is bounded by the requests and gossip handed out: there is at most one answer for each.
+/// Answers of the application. The queue is bounded by the requests and gossip handed out: there is
+/// at most one answer for each.
 #[derive(Debug)]
 pub(crate) enum Answer {
     Reply(ResponseChannel<Bytes>, Bytes),
@@ -161,7 +165,8 @@ pub enum SendError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
-    /// Larger than [`crate::REQUEST_BYTES_MAX`], or [`crate::OTHER_REQUEST_BYTES_MAX`] if we are no committee member.
+    /// Larger than [`crate::REQUEST_BYTES_MAX`], or [`crate::OTHER_REQUEST_BYTES_MAX`] if we are no
+    /// committee member.
     #[error("request of {got} bytes, at most {max} can be sent")]
     TooLarge {
         /// Bytes given.

@@ -14,7 +14,8 @@ use libp2p::{Multiaddr, PeerId};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::config::{
-    GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, OTHER_REQUEST_BYTES_MAX, PeerAddr, REQUEST_BYTES_MAX,
+    GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, OTHER_REQUEST_BYTES_MAX, PeerAddr,
+    REQUEST_BYTES_MAX,
 };
 use crate::event::{Answer, GossipId, PublishError, RequestError, SendError, Verdict};
 use crate::handshake::HandshakeResults;
@@ -53,7 +54,8 @@ pub struct Stats {
     pub bytes_sent: u64,
     /// Bytes read from them.
     pub bytes_received: u64,
-    /// Questions, and news of connections, refused because the application is behind, and large messages refused for lack of memory.
+    /// Questions, and news of connections, refused because the application is behind, and large
+    /// messages refused for lack of memory.
     pub inbound_refused: u64,
     /// Gossip handed to the application.
     pub gossip_received: u64,
@@ -203,7 +205,8 @@ impl Shared {
     }
 }
 
-/// Controls a running swarm; clones are cheap. The swarm stops when all clones or its [`crate::EventReceiver`] are gone.
+/// Controls a running swarm; clones are cheap. The swarm stops when all clones or its
+/// [`crate::EventReceiver`] are gone.
 #[derive(Debug, Clone)]
 pub struct SwarmHandle {
     pub(crate) shared: Arc<Shared>,
@@ -219,23 +222,27 @@ impl SwarmHandle {
         self.shared.local
     }
 
-    /// Where we listen, with the port the system chose; the first such address when listening on all interfaces.
+    /// Where we listen, with the port the system chose; the first such address when listening on
+    /// all interfaces.
     #[must_use]
     pub fn listen_addr(&self) -> &Multiaddr {
         self.shared.listen.get_or_init(Multiaddr::empty)
     }
 
-    /// Puts a peer into the address book (or gives it another address), dials it and keeps it connected. Our own id is ignored.
+    /// Puts a peer into the address book (or gives it another address), dials it and keeps it
+    /// connected. Our own id is ignored.
     pub fn add_peer(&self, entry: PeerAddr) {
         self.set_peer(entry.peer, vec![entry.addr]);
     }
 
-    /// The same for a peer that may be found at several addresses: all are dialled at once, and the first that answers counts.
+    /// The same for a peer that may be found at several addresses: all are dialled at once, and the
+    /// first that answers counts.
     pub fn set_peer(&self, peer: PeerId, addrs: Vec<Multiaddr>) {
         self.enter(peer, addrs, false);
     }
 
-    /// Dials a peer at once, and keeps it connected until [`Self::leave`]. Neither changes a peer of [`Self::set_peer`].
+    /// Dials a peer at once, and keeps it connected until [`Self::leave`]. Neither changes a peer
+    /// of [`Self::set_peer`].
     pub fn visit(&self, peer: PeerId, addrs: Vec<Multiaddr>) {
         self.enter(peer, addrs, true);
     }
@@ -284,8 +291,9 @@ impl SwarmHandle {
         self.shared.wake.notify_one();
     }
 
-    /// Queues a one-way message. Never waits; when the peer's outbox is full its oldest message is dropped and counted in [`Stats`].
-    /// So is one that waits too long ([`Limits::message_age_max`], [`Limits::backlog_age_max`]).
+    /// Queues a one-way message. Never waits; when the peer's outbox is full its oldest message is
+    /// dropped and counted in [`Stats`]. So is one that waits too long
+    /// ([`Limits::message_age_max`], [`Limits::backlog_age_max`]).
     ///
     /// # Errors
     /// [`SendError`].
@@ -310,23 +318,36 @@ impl SwarmHandle {
         }
     }
 
-    /// Asks a peer and waits for the answer, at most `timeout` and at most [`Limits::stream_timeout`].
+    /// Asks a peer and waits for the answer, at most `timeout` and at most
+    /// [`Limits::stream_timeout`].
     ///
     /// # Errors
     /// [`RequestError`].
-    pub async fn request(&self, peer: PeerId, body: Bytes, timeout: Duration) -> Result<Bytes, RequestError> {
+    pub async fn request(
+        &self,
+        peer: PeerId,
+        body: Bytes,
+        timeout: Duration,
+    ) -> Result<Bytes, RequestError> {
         self.ask(peer, body, timeout, self.shared.ask_only).await
     }
 
-    /// The same in the way of a peer that is no committee member. A member needs this where it is not taken for one any more.
+    /// The same in the way of a peer that is no committee member. A member needs this where it is
+    /// not taken for one any more.
     ///
     /// # Errors
     /// [`RequestError`].
-    pub async fn request_as_other(&self, peer: PeerId, body: Bytes, timeout: Duration) -> Result<Bytes, RequestError> {
+    pub async fn request_as_other(
+        &self,
+        peer: PeerId,
+        body: Bytes,
+        timeout: Duration,
+    ) -> Result<Bytes, RequestError> {
         self.ask(peer, body, timeout, true).await
     }
 
-    /// As [`Self::request`], but tries again while too many of our requests to the peer are under way.
+    /// As [`Self::request`], but tries again while too many of our requests to the peer are under
+    /// way.
     ///
     /// # Errors
     /// [`RequestError`], which is `Busy` if there is no room within `wait_max`.
@@ -341,13 +362,21 @@ impl SwarmHandle {
         let started = Instant::now();
         loop {
             match self.request(peer, body.clone(), timeout).await {
-                Err(RequestError::Busy) if started.elapsed() < wait_max => tokio::time::sleep(PAUSE).await,
+                Err(RequestError::Busy) if started.elapsed() < wait_max => {
+                    tokio::time::sleep(PAUSE).await
+                }
                 answer => return answer,
             }
         }
     }
 
-    async fn ask(&self, peer: PeerId, body: Bytes, timeout: Duration, as_other: bool) -> Result<Bytes, RequestError> {
+    async fn ask(
+        &self,
+        peer: PeerId,
+        body: Bytes,
+        timeout: Duration,
+        as_other: bool,
+    ) -> Result<Bytes, RequestError> {
         let max = if as_other { OTHER_REQUEST_BYTES_MAX } else { REQUEST_BYTES_MAX };
         if body.len() > max {
             return Err(RequestError::TooLarge { got: body.len(), max });
@@ -391,8 +420,8 @@ impl SwarmHandle {
         connected.map(|(&id, _)| id).collect()
     }
 
-    /// The wire version that we speak with a connected peer: the newest that both sides know. It is set before the peer's
-    /// [`crate::SwarmEvent::Connected`].
+    /// The wire version that we speak with a connected peer: the newest that both sides know. It is
+    /// set before the peer's [`crate::SwarmEvent::Connected`].
     #[must_use]
     pub fn version(&self, peer: &PeerId) -> Option<u16> {
         self.shared.book().peers.get(peer)?.version

@@ -4,15 +4,17 @@
 //! TCP · Noise (peer id) · hello (network and role) · Yamux · everything else
 //! ```
 //!
-//! Both sides send a hello (protocol versions, network, genesis and a fresh nonce, see [`hello`]) and compare. Then each proves its role over
-//! the other's nonce. A connection uses the newest version that both sides speak; a peer without one, or of another network, is disconnected.
-//! A committee member may send messages, requests and gossip; another peer may not ([`members_only::MembersOnly`]). [`Admission`] makes and
-//! checks the proofs: here they are bytes.
+//! Both sides send a hello (protocol versions, network, genesis and a fresh nonce, see [`hello`])
+//! and compare. Then each proves its role over the other's nonce. A connection uses the newest
+//! version that both sides speak; a peer without one, or of another network, is disconnected. A
+//! committee member may send messages, requests and gossip; another peer may not
+//! ([`members_only::MembersOnly`]). [`Admission`] makes and checks the proofs: here they are bytes.
 //!
-//! libp2p's identify does not do: it runs when the connection is open already, so frames of unknown peers would be read before its answer
-//! is there, and it proves no key but the connection's own. Here a connection has no streams before the hello is done. It can make us hold
-//! the buffers of Noise and of [`hello`] until the transport's time limit, and the number of such connections is bounded
-//! ([`crate::Limits::pending_max`]).
+//! libp2p's identify does not do: it runs when the connection is open already, so frames of unknown
+//! peers would be read before its answer is there, and it proves no key but the connection's own.
+//! Here a connection has no streams before the hello is done. It can make us hold the buffers of
+//! Noise and of [`hello`] until the transport's time limit, and the number of such connections is
+//! bounded ([`crate::Limits::pending_max`]).
 
 use std::{
     collections::VecDeque,
@@ -35,7 +37,8 @@ mod tests;
 pub const NONCE_BYTES: usize = 32;
 /// Most bytes of a proof.
 pub const PROOF_BYTES_MAX: usize = 512;
-/// Connections whose hello is done and that the swarm has not reported yet. Only failed dials can fill this.
+/// Connections whose hello is done and that the swarm has not reported yet. Only failed dials can
+/// fill this.
 const ADMITTED_MAX: usize = 1_024;
 /// Failed handshakes that wait to be reported.
 const REFUSALS_MAX: usize = 16;
@@ -43,7 +46,8 @@ const REFUSALS_MAX: usize = 16;
 /// Which network a node belongs to, and which wire versions it speaks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NetworkTag {
-    /// The oldest wire version that it speaks. A version covers everything that is said on a connection.
+    /// The oldest wire version that it speaks. A version covers everything that is said on a
+    /// connection.
     pub oldest: u16,
     /// The newest one. The node speaks all versions in between.
     pub newest: u16,
@@ -54,7 +58,8 @@ pub struct NetworkTag {
 }
 
 impl NetworkTag {
-    /// Prefix of every protocol's name. It has no version: peers of two releases have to understand each other.
+    /// Prefix of every protocol's name. It has no version: peers of two releases have to understand
+    /// each other.
     #[must_use]
     pub fn prefix(&self) -> String {
         let genesis = Hex(&self.genesis).to_string();
@@ -71,7 +76,11 @@ impl NetworkTag {
     /// `wire version 9` or `wire versions 9 to 10`.
     fn versions(&self) -> String {
         let NetworkTag { oldest, newest, .. } = self;
-        if oldest == newest { format!("wire version {newest}") } else { format!("wire versions {oldest} to {newest}") }
+        if oldest == newest {
+            format!("wire version {newest}")
+        } else {
+            format!("wire versions {oldest} to {newest}")
+        }
     }
 }
 
@@ -89,8 +98,8 @@ impl fmt::Display for Hex<'_> {
     }
 }
 
-/// What a proof signs. The nonce is the listener's and new on each connection, and the connection proves both ids, so a proof is valid on
-/// one connection only.
+/// What a proof signs. The nonce is the listener's and new on each connection, and the connection
+/// proves both ids, so a proof is valid on one connection only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Challenge {
     /// The peer that proves its role.
@@ -104,14 +113,15 @@ pub struct Challenge {
 /// A peer's role on one connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PeerRole {
-    /// A committee member: may send messages, requests and gossip. The bytes name the member; they are only compared here. A member is
-    /// connected under one peer id at a time, the newest.
+    /// A committee member: may send messages, requests and gossip. The bytes name the member; they
+    /// are only compared here. A member is connected under one peer id at a time, the newest.
     Member(Vec<u8>),
     /// Another peer of the network.
     Other,
 }
 
-/// Proves our role and checks that of peers. Called on the connections' tasks; a call may take a few hundred microseconds.
+/// Proves our role and checks that of peers. Called on the connections' tasks; a call may take a
+/// few hundred microseconds.
 pub trait Admission: fmt::Debug + Send + Sync {
     /// Our proof, at most [`PROOF_BYTES_MAX`] bytes.
     fn introduce(&self, challenge: &Challenge) -> Vec<u8>;
@@ -122,8 +132,8 @@ pub trait Admission: fmt::Debug + Send + Sync {
     /// Why it is disconnected, as text for the log.
     fn judge(&self, challenge: &Challenge, proof: &[u8]) -> Result<PeerRole, String>;
 
-    /// A connection is open on which `peer` has proven to be `member`. Called before anything is read from it, in the order of the
-    /// connections, on the swarm's task: it must not wait.
+    /// A connection is open on which `peer` has proven to be `member`. Called before anything is
+    /// read from it, in the order of the connections, on the swarm's task: it must not wait.
     fn enter(&self, member: &[u8], peer: PeerId) {
         let _ = (member, peer);
     }
@@ -178,7 +188,8 @@ impl HandshakeResults {
         change(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// A hello is done. Kept by peer and address: the transport does not know the connection's number.
+    /// A hello is done. Kept by peer and address: the transport does not know the connection's
+    /// number.
     fn admit(&self, peer: PeerId, addr: &Multiaddr, greeted: Greeted) {
         self.with(|waiting| {
             // Left over from dials that another peer answered.
@@ -193,7 +204,8 @@ impl HandshakeResults {
     fn take(&self, peer: PeerId, addr: &Multiaddr) -> Option<Greeted> {
         let addr = bare(addr);
         self.with(|waiting| {
-            let found = waiting.admitted.iter().position(|(who, at, _)| *who == peer && *at == addr)?;
+            let found =
+                waiting.admitted.iter().position(|(who, at, _)| *who == peer && *at == addr)?;
             waiting.admitted.remove(found).map(|(.., greeted)| greeted)
         })
     }

@@ -1,7 +1,7 @@
 //! Events on their way to the application, bounded by count and bytes.
 //!
-//! What does not fit is *held*: a message by its connection, which reads nothing more meanwhile, so that the sender soon stops; everything else by
-//! the swarm's task, up to a bound.
+//! What does not fit is *held*: a message by its connection, which reads nothing more meanwhile, so
+//! that the sender soon stops; everything else by the swarm's task, up to a bound.
 
 use std::{
     collections::VecDeque,
@@ -157,7 +157,8 @@ impl Delivery {
     }
 }
 
-/// Waits for room in the application's queue. Never ends once the application is gone, which [`Delivery::closed`] reports.
+/// Waits for room in the application's queue. Never ends once the application is gone, which
+/// [`Delivery::closed`] reports.
 pub(crate) struct Waiting(Pin<Box<dyn Future<Output = Reservation> + Send>>);
 
 impl Future for Waiting {
@@ -191,7 +192,8 @@ struct Held {
 pub(crate) struct Inbox {
     delivery: Delivery,
     held: VecDeque<Held>,
-    /// The wait of the first one. It is kept, since a new wait would stand behind those of all connections.
+    /// The wait of the first one. It is kept, since a new wait would stand behind those of all
+    /// connections.
     wait: Option<Waiting>,
 }
 
@@ -209,12 +211,15 @@ impl Inbox {
         self.held.is_empty() && self.delivery.held.count.load(Ordering::Relaxed) == 0
     }
 
-    /// Whether another event with a body of `bytes` may be held; a first one always may, however large.
+    /// Whether another event with a body of `bytes` may be held; a first one always may, however
+    /// large.
     pub(crate) fn has_room(&self, bytes: usize) -> bool {
         let held = &self.delivery.held;
         let count = held.count.load(Ordering::Relaxed);
-        let bytes = held.bytes.load(Ordering::Relaxed).saturating_add(bytes).saturating_add(EVENT_BYTES);
-        count == 0 || (count < self.delivery.held_count_max && bytes <= self.delivery.held_bytes_max)
+        let bytes =
+            held.bytes.load(Ordering::Relaxed).saturating_add(bytes).saturating_add(EVENT_BYTES);
+        count == 0
+            || (count < self.delivery.held_count_max && bytes <= self.delivery.held_bytes_max)
     }
 
     /// Appends an event; [`Self::pump`] moves it on.
@@ -241,7 +246,8 @@ impl Inbox {
         }
     }
 
-    /// Waits for room for the next held event and hands it over. Never ends while none is held. Cancel-safe: the wait is kept.
+    /// Waits for room for the next held event and hands it over. Never ends while none is held.
+    /// Cancel-safe: the wait is kept.
     pub(crate) async fn room(&mut self) {
         let Some(next) = self.held.front() else {
             return std::future::pending().await;

@@ -1,22 +1,31 @@
-//! The network between nodes, on libp2p: connections, redialling and memory limits. It does not know what the bytes mean.
+//! The network between nodes, on libp2p: connections, redialling and memory limits. It does not
+//! know what the bytes mean.
 //!
-//! [`spawn`] starts a swarm: one task that owns libp2p, and one more for each connection. [`SwarmHandle`]s talk to them over bounded
-//! queues, and [`EventReceiver`] returns what arrived. There are three ways to send:
+//! [`spawn`] starts a swarm: one task that owns libp2p, and one more for each connection.
+//! [`SwarmHandle`]s talk to them over bounded queues, and [`EventReceiver`] returns what arrived.
+//! There are three ways to send:
 //!
-//! * [`SwarmHandle::send`]: one-way messages to one peer, in order on each connection. A message leaves at once, together with any others
-//!   that wait. It is sent at most once and may be lost, so the application must retransmit what it still needs. After a stall of more than
+//! * [`SwarmHandle::send`]: one-way messages to one peer, in order on each connection. A message
+//!   leaves at once, together with any others that wait. It is sent at most once and may be lost,
+//!   so the application must retransmit what it still needs. After a stall of more than
 //!   [`Limits::backlog_age_max`], the backlog is dropped instead of delivered.
 //! * [`SwarmHandle::request`]: a request and its response, for what is large or needs a reply.
-//! * [`SwarmHandle::publish`]: gossip to all subscribers of a topic. Gossip is passed on only after the application's [`Verdict::Accept`].
+//! * [`SwarmHandle::publish`]: gossip to all subscribers of a topic. Gossip is passed on only after
+//!   the application's [`Verdict::Accept`].
 //!
-//! All memory is bounded: outboxes, Yamux's buffers, bodies being read, events waiting for the application. When the application is slow,
-//! each connection holds one message and stops reading; requests are refused and gossip is dropped. Pings and responses go on.
+//! All memory is bounded: outboxes, Yamux's buffers, bodies being read, events waiting for the
+//! application. When the application is slow, each connection holds one message and stops reading;
+//! requests are refused and gossip is dropped. Pings and responses go on.
 //!
-//! Each connection begins with a handshake ([`Admission`]). Peers of another network are disconnected. Committee members may do all of the
-//! above; other peers may only send a few small requests ([`SwarmEvent::OtherRequest`]) and receive nothing else.
+//! Each connection begins with a handshake ([`Admission`]). Peers of another network are
+//! disconnected. Committee members may do all of the above; other peers may only send a few small
+//! requests ([`SwarmEvent::OtherRequest`]) and receive nothing else.
 //!
 //! If libp2p panics, the swarm is built again on the same port and dials the address book again.
-#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
+#![cfg_attr(
+    test,
+    allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")
+)]
 
 mod behaviour;
 mod codec;
@@ -37,12 +46,17 @@ mod tests;
 
 pub use bytes::Bytes;
 pub use config::{
-    GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, OTHER_PEER_REQUESTS_MAX, OTHER_REQUEST_BYTES_MAX, PeerAddr,
-    PeerAddrError, REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX, SpawnError, SwarmConfig, TOPICS_MAX, keypair_from_seed,
+    GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, OTHER_PEER_REQUESTS_MAX,
+    OTHER_REQUEST_BYTES_MAX, PeerAddr, PeerAddrError, REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX,
+    SpawnError, SwarmConfig, TOPICS_MAX, keypair_from_seed,
 };
 pub use driver::spawn;
-pub use event::{GossipId, PublishError, ReplyError, ReplySlot, RequestError, SendError, SwarmEvent, Verdict};
+pub use event::{
+    GossipId, PublishError, ReplyError, ReplySlot, RequestError, SendError, SwarmEvent, Verdict,
+};
 pub use handle::{PeerStatus, Stats, SwarmHandle};
-pub use handshake::{Admission, Challenge, HandshakeError, NONCE_BYTES, NetworkTag, PROOF_BYTES_MAX, PeerRole};
+pub use handshake::{
+    Admission, Challenge, HandshakeError, NONCE_BYTES, NetworkTag, PROOF_BYTES_MAX, PeerRole,
+};
 pub use inbox::EventReceiver;
 pub use libp2p::{Multiaddr, PeerId, identity::Keypair};

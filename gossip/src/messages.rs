@@ -1,12 +1,14 @@
 //! One-way messages, on one stream per connection and direction that stays open.
 //!
-//! The connection's own task (a libp2p `ConnectionHandler`) writes what waits in the peer's [`crate::outbox::Outbox`], and hands what it reads
-//! to the application. So a message costs one wake-up and at most one packet. A stream for each message would cost a dozen of both.
+//! The connection's own task (a libp2p `ConnectionHandler`) writes what waits in the peer's
+//! [`crate::outbox::Outbox`], and hands what it reads to the application. So a message costs one
+//! wake-up and at most one packet. A stream for each message would cost a dozen of both.
 //!
-//! Nothing is acknowledged or sent twice, because the application retransmits what it still needs. TCP and Yamux provide order and flow
-//! control, but their buffers keep old messages while a receiver or a link stalls. So each message carries the time at which it was written.
-//! A receiver that finds a message delayed by seconds drops the stream with all that is buffered. The sender then clears its outbox and
-//! opens a new stream.
+//! Nothing is acknowledged or sent twice, because the application retransmits what it still needs.
+//! TCP and Yamux provide order and flow control, but their buffers keep old messages while a
+//! receiver or a link stalls. So each message carries the time at which it was written. A receiver
+//! that finds a message delayed by seconds drops the stream with all that is buffered. The sender
+//! then clears its outbox and opens a new stream.
 
 use std::{
     convert::Infallible,
@@ -18,8 +20,8 @@ use libp2p::{
     Multiaddr, PeerId,
     core::{Endpoint, transport::PortUse},
     swarm::{
-        ConnectionDenied, ConnectionId, FromSwarm, NetworkBehaviour, THandler, THandlerInEvent, THandlerOutEvent,
-        ToSwarm,
+        ConnectionDenied, ConnectionId, FromSwarm, NetworkBehaviour, THandler, THandlerInEvent,
+        THandlerOutEvent, ToSwarm,
     },
 };
 
@@ -35,8 +37,8 @@ pub(super) mod tests;
 use handler::Handler;
 pub(crate) use parts::Parts;
 
-/// Creates the [`Handler`] of each connection. Must come after all behaviours that may deny a connection, since it creates the peer's entry in
-/// the book.
+/// Creates the [`Handler`] of each connection. Must come after all behaviours that may deny a
+/// connection, since it creates the peer's entry in the book.
 #[derive(Debug)]
 pub(crate) struct Behaviour {
     parts: Arc<Parts>,
@@ -79,7 +81,12 @@ impl NetworkBehaviour for Behaviour {
 
     fn on_swarm_event(&mut self, _: FromSwarm<'_>) {}
 
-    fn on_connection_handler_event(&mut self, _: PeerId, _: ConnectionId, event: THandlerOutEvent<Self>) {
+    fn on_connection_handler_event(
+        &mut self,
+        _: PeerId,
+        _: ConnectionId,
+        event: THandlerOutEvent<Self>,
+    ) {
         match event {}
     }
 

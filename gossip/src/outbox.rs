@@ -15,8 +15,8 @@ use crate::config::Limits;
 /// Most bytes of the messages that share one write. A larger message is written alone.
 const WRITE_BYTES_MAX: usize = 256 << 10;
 
-/// A queue that is bounded by count and bytes. The oldest message is dropped for the newest, which is more useful to the peer. The
-/// application's handle and the connections to the peer share it.
+/// A queue that is bounded by count and bytes. The oldest message is dropped for the newest, which
+/// is more useful to the peer. The application's handle and the connections to the peer share it.
 #[derive(Debug)]
 pub(crate) struct Outbox {
     count_max: usize,
@@ -34,19 +34,26 @@ struct State {
 
 impl Outbox {
     pub(crate) fn new(limits: &Limits) -> Self {
-        Self { count_max: limits.outbox_count_max, bytes_max: limits.outbox_bytes_max, state: Mutex::default() }
+        Self {
+            count_max: limits.outbox_count_max,
+            bytes_max: limits.outbox_bytes_max,
+            state: Mutex::default(),
+        }
     }
 
     /// Adds messages, and returns how many older ones were dropped for them.
     pub(crate) fn push(&self, now: Instant, messages: Vec<Bytes>) -> u64 {
         let mut state = self.state();
         // If messages wait already, the writer has been woken or is busy.
-        let writer = state.writers.last().filter(|_| state.waiting.is_empty()).map(|(_, task)| task.clone());
+        let writer =
+            state.writers.last().filter(|_| state.waiting.is_empty()).map(|(_, task)| task.clone());
         for message in messages {
             state.bytes = state.bytes.saturating_add(message.len());
             state.waiting.push_back((now, message));
         }
-        let dropped = state.drop_while(|state| state.waiting.len() > self.count_max || state.bytes > self.bytes_max);
+        let dropped = state.drop_while(|state| {
+            state.waiting.len() > self.count_max || state.bytes > self.bytes_max
+        });
         drop(state);
         if let Some(task) = writer {
             task.wake();
@@ -56,7 +63,8 @@ impl Outbox {
 
     /// Drops the messages that have waited longer than `age_max`, and returns their number.
     pub(crate) fn expire(&self, now: Instant, age_max: Duration) -> u64 {
-        let is_old = |(since, _): &(Instant, Bytes)| now.saturating_duration_since(*since) > age_max;
+        let is_old =
+            |(since, _): &(Instant, Bytes)| now.saturating_duration_since(*since) > age_max;
         self.state().drop_while(|state| state.waiting.front().is_some_and(is_old))
     }
 
@@ -90,8 +98,9 @@ impl Outbox {
     }
 }
 
-/// A stream's claim on the outbox. Only the newest stream writes, so that two connections do not interleave messages, and a peer that has
-/// reconnected need not wait until its old connection times out.
+/// A stream's claim on the outbox. Only the newest stream writes, so that two connections do not
+/// interleave messages, and a peer that has reconnected need not wait until its old connection
+/// times out.
 #[derive(Debug)]
 pub(crate) struct Writer<'a> {
     outbox: &'a Outbox,
@@ -195,7 +204,8 @@ mod tests {
     fn only_the_newest_stream_writes_and_clears() {
         let outbox = bounded(10, 100);
         let cx = Context::from_waker(Waker::noop());
-        let [oldest, older, newest] = [1, 2, 3].map(|id| outbox.writer(ConnectionId::new_unchecked(id)));
+        let [oldest, older, newest] =
+            [1, 2, 3].map(|id| outbox.writer(ConnectionId::new_unchecked(id)));
         outbox.push(Instant::now(), vec!["a".into()]);
         assert!(older.poll_ready(&cx).is_pending() && newest.poll_ready(&cx).is_ready());
         assert_eq!(oldest.clear(), 0);

@@ -1,4 +1,5 @@
-//! Whole swarms on the loopback address. Every wait is for a state; the time limits only end a test that has failed.
+//! Whole swarms on the loopback address. Every wait is for a state; the time limits only end a test
+//! that has failed.
 
 use std::{
     sync::Arc,
@@ -14,8 +15,8 @@ pub(super) fn network() -> NetworkTag {
     NetworkTag { oldest: 1, newest: 1, network: 7, genesis: [0xab; 32] }
 }
 
-/// Its proof is its text. It takes the proof `member` for a member, `one key` for one member under any peer id, and an empty proof for another
-/// peer.
+/// Its proof is its text. It takes the proof `member` for a member, `one key` for one member under
+/// any peer id, and an empty proof for another peer.
 #[derive(Debug)]
 pub(super) struct Claim(pub(super) &'static str);
 
@@ -46,7 +47,8 @@ pub(super) struct Node {
 }
 
 pub(super) fn config(seed: u8, topics: &[&str]) -> SwarmConfig {
-    // Under `cargo test`, the swarms of all tests share one process, and a user's usual limit is 1,024 files.
+    // Under `cargo test`, the swarms of all tests share one process, and a user's usual limit is
+    // 1,024 files.
     rlimit::increase_nofile_limit(65_536).unwrap();
     let keypair = keypair_from_seed(&mut [seed; 32]).unwrap();
     let mut config = SwarmConfig::loopback(keypair, network(), Arc::new(Claim("member")), topics);
@@ -98,7 +100,10 @@ impl Node {
     }
 
     /// Does something to the swarm itself, within its task.
-    pub(super) async fn swarm(&self, deed: impl FnOnce(&mut libp2p::Swarm<Behaviour>) + Send + 'static) {
+    pub(super) async fn swarm(
+        &self,
+        deed: impl FnOnce(&mut libp2p::Swarm<Behaviour>) + Send + 'static,
+    ) {
         self.handle.commands.send(Command::Do(Deed(Box::new(deed)))).await.unwrap();
     }
 
@@ -132,7 +137,8 @@ pub(super) async fn pair() -> (Node, Node) {
     let (a, b) = (start(config(1, &["t"])).await, start(config(2, &["t"])).await);
     a.handle.add_peer(b.entry());
     b.handle.add_peer(a.entry());
-    until("connected", || a.handle.connected() == [b.id()] && b.handle.connected() == [a.id()]).await;
+    until("connected", || a.handle.connected() == [b.id()] && b.handle.connected() == [a.id()])
+        .await;
     (a, b)
 }
 
@@ -145,7 +151,8 @@ async fn mesh(count: u8, topics: &[&str]) -> Vec<Node> {
     for node in &nodes {
         nodes.iter().for_each(|peer| node.handle.add_peer(peer.entry()));
     }
-    let knows_all = |node: &Node| topics.iter().all(|topic| node.handle.subscribers(topic) == nodes.len() - 1);
+    let knows_all =
+        |node: &Node| topics.iter().all(|topic| node.handle.subscribers(topic) == nodes.len() - 1);
     until("everybody subscribed", || nodes.iter().all(knows_all)).await;
     nodes
 }
@@ -273,7 +280,8 @@ async fn what_is_too_large_is_refused_before_it_is_queued() {
     assert_eq!(b.gossip().await.2.len(), GOSSIP_BODY_BYTES_MAX);
 }
 
-/// Sixteen on one address: with the default score everybody would be below the graylist threshold and no message would arrive.
+/// Sixteen on one address: with the default score everybody would be below the graylist threshold
+/// and no message would arrive.
 #[tokio::test]
 async fn gossip_reaches_sixteen_swarms_on_one_address() {
     let mut nodes = mesh(16, &["a", "b"]).await;
@@ -300,7 +308,9 @@ async fn only_accepted_gossip_is_passed_on() {
     let mut c = start(config(3, &["t"])).await;
     b.handle.add_peer(c.entry());
     until("line", || a.handle.subscribers("t") == 1 && b.handle.subscribers("t") == 2).await;
-    for (body, verdict) in [("bad", Verdict::Reject), ("late", Verdict::Ignore), ("good", Verdict::Accept)] {
+    for (body, verdict) in
+        [("bad", Verdict::Reject), ("late", Verdict::Ignore), ("good", Verdict::Accept)]
+    {
         a.handle.publish("t", Bytes::from(body)).unwrap();
         let (_, id, got) = b.gossip().await;
         assert_eq!(got, body);
@@ -316,7 +326,8 @@ async fn peer_that_comes_back_on_its_port_gets_what_waited() {
     let (mut a, b) = pair().await;
     let entry = b.entry();
     b.handle.shutdown().await;
-    let gone = |event| matches!(event, SwarmEvent::Disconnected(peer) if peer == entry.peer).then_some(());
+    let gone =
+        |event| matches!(event, SwarmEvent::Disconnected(peer) if peer == entry.peer).then_some(());
     a.next("disconnect", gone).await;
     a.handle.send(entry.peer, Bytes::from_static(b"while away")).unwrap();
     let mut again = config(2, &["t"]);
@@ -325,7 +336,8 @@ async fn peer_that_comes_back_on_its_port_gets_what_waited() {
     let mut b = start(again).await;
     assert_eq!(b.handle.listen_addr(), &entry.addr);
     assert_eq!(b.message().await, (a.id(), Bytes::from_static(b"while away")));
-    let back = |event| matches!(event, SwarmEvent::Connected(peer) if peer == entry.peer).then_some(());
+    let back =
+        |event| matches!(event, SwarmEvent::Connected(peer) if peer == entry.peer).then_some(());
     a.next("connect", back).await;
 }
 
@@ -347,7 +359,10 @@ async fn busy_port_is_a_typed_error() {
     let mut other = config(2, &[]);
     other.listen = a.handle.listen_addr().clone();
     let error = spawn(other).await.unwrap_err();
-    assert!(matches!(&error, SpawnError::PortInUse { addr } if addr == a.handle.listen_addr()), "{error}");
+    assert!(
+        matches!(&error, SpawnError::PortInUse { addr } if addr == a.handle.listen_addr()),
+        "{error}"
+    );
     let mut nowhere = config(2, &[]);
     nowhere.listen = "/dns4/example.org/tcp/1".parse::<Multiaddr>().unwrap();
     assert!(matches!(spawn(nowhere).await.unwrap_err(), SpawnError::Config { .. }));
@@ -361,7 +376,9 @@ async fn busy_port_is_a_typed_error() {
 async fn peer_of_another_network_is_hung_up_on() {
     let foreign = NetworkTag { genesis: [0xcd; 32], ..network() };
     let newer = NetworkTag { oldest: 2, newest: 3, ..network() };
-    for (theirs, words) in [(foreign, ["abababab", "cdcdcdcd"]), (newer, ["wire versions 2 to 3", "wire version 1"])] {
+    for (theirs, words) in
+        [(foreign, ["abababab", "cdcdcdcd"]), (newer, ["wire versions 2 to 3", "wire version 1"])]
+    {
         let mut other = config(2, &[]);
         other.network = theirs;
         let (mut a, mut b) = (start(config(1, &[])).await, start(other).await);
@@ -383,14 +400,18 @@ async fn peer_of_another_network_is_hung_up_on() {
 #[tokio::test]
 async fn a_connection_uses_the_newest_common_version_also_after_a_restart() {
     let speaking = |seed, oldest, newest| {
-        start(SwarmConfig { network: NetworkTag { oldest, newest, ..network() }, ..config(seed, &[]) })
+        start(SwarmConfig {
+            network: NetworkTag { oldest, newest, ..network() },
+            ..config(seed, &[])
+        })
     };
     let mut a = speaking(1, 9, 10).await;
     for (oldest, newest, common) in [(9, 9, 9), (9, 10, 10), (8, 9, 9), (10, 11, 10)] {
         let b = speaking(2, oldest, newest).await;
         b.handle.add_peer(a.entry());
-        let peer =
-            a.next("connection", |event| if let SwarmEvent::Connected(peer) = event { Some(peer) } else { None });
+        let peer = a.next("connection", |event| {
+            if let SwarmEvent::Connected(peer) = event { Some(peer) } else { None }
+        });
         let peer = peer.await;
         assert_eq!(a.handle.version(&peer), Some(common));
         assert_eq!(a.handle.peers()[0].version, Some(common));
@@ -462,8 +483,9 @@ fn address_book_entries_are_read_as_they_are_written() {
     assert!(matches!("localhost".parse::<PeerAddr>(), Err(PeerAddrError::Multiaddr { .. })));
 }
 
-/// Prints the round trip of one message each way and the CPU time of nine swarms that publish once a second.
-/// It takes some 25 seconds, and its figures mean something only for optimised code that runs alone.
+/// Prints the round trip of one message each way and the CPU time of nine swarms that publish once
+/// a second. It takes some 25 seconds, and its figures mean something only for optimised code that
+/// runs alone.
 #[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "asserts a time: scripts/test release"]
@@ -500,7 +522,11 @@ async fn timed_costs_of_messages_and_gossip() {
                 b.message().await;
             }
         }
-        println!("200,000 messages of 200 bytes: {:?}, {} ms of CPU", start.elapsed(), cpu_ms() - cpu);
+        println!(
+            "200,000 messages of 200 bytes: {:?}, {} ms of CPU",
+            start.elapsed(),
+            cpu_ms() - cpu
+        );
     }
     let before = rss_kib();
     let mut nodes = mesh(9, &["a"]).await;

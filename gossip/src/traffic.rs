@@ -22,7 +22,11 @@ fn as_u64(bytes: usize) -> u64 {
 }
 
 impl<S: AsyncRead + Unpin> AsyncRead for Counted<S> {
-    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, into: &mut [u8]) -> Poll<io::Result<usize>> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        into: &mut [u8],
+    ) -> Poll<io::Result<usize>> {
         let bytes = ready!(Pin::new(&mut self.socket).poll_read(cx, into))?;
         count(&self.shared.counters.bytes_received, as_u64(bytes));
         Poll::Ready(Ok(bytes))
@@ -30,7 +34,11 @@ impl<S: AsyncRead + Unpin> AsyncRead for Counted<S> {
 }
 
 impl<S: AsyncWrite + Unpin> AsyncWrite for Counted<S> {
-    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, from: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        from: &[u8],
+    ) -> Poll<io::Result<usize>> {
         let bytes = ready!(Pin::new(&mut self.socket).poll_write(cx, from))?;
         count(&self.shared.counters.bytes_sent, as_u64(bytes));
         Poll::Ready(Ok(bytes))

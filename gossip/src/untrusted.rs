@@ -1,5 +1,6 @@
-//! The decoders of untrusted bytes, for the fuzz targets (`node/fuzz`): the functions that connections use, over a stream in memory. And a
-//! handshake from outside, for the hostile peer (`gossip/hostile`).
+//! The decoders of untrusted bytes, for the fuzz targets (`node/fuzz`): the functions that
+//! connections use, over a stream in memory. And a handshake from outside, for the hostile peer
+//! (`gossip/hostile`).
 
 use std::{
     io::{self, Cursor, Read as _},
@@ -19,13 +20,21 @@ pub const HELLO: &str = handshake::upgrade::NAME;
 struct Said<'a>(Cursor<&'a [u8]>);
 
 impl AsyncRead for Said<'_> {
-    fn poll_read(mut self: Pin<&mut Self>, _: &mut Context<'_>, buffer: &mut [u8]) -> Poll<io::Result<usize>> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        _: &mut Context<'_>,
+        buffer: &mut [u8],
+    ) -> Poll<io::Result<usize>> {
         Poll::Ready(self.0.read(buffer))
     }
 }
 
 impl AsyncWrite for Said<'_> {
-    fn poll_write(self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        _: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
         Poll::Ready(Ok(bytes.len()))
     }
 
@@ -62,7 +71,9 @@ pub fn hello(
     let mut io = Said(Cursor::new(stream));
     let exchange = pin!(handshake::hello::exchange(&mut io, ours, admission, local, peer));
     match exchange.poll(&mut Context::from_waker(Waker::noop())) {
-        Poll::Ready(greeted) => greeted.map(|greeted| greeted.role).map_err(|error| error.to_string()),
+        Poll::Ready(greeted) => {
+            greeted.map(|greeted| greeted.role).map_err(|error| error.to_string())
+        }
         Poll::Pending => Err(never().to_string()),
     }
 }

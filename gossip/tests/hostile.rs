@@ -1,4 +1,5 @@
-//! A peer that means harm against a whole swarm, by sockets: it is dropped, the swarm stays up, and another member is heard as before.
+//! A peer that means harm against a whole swarm, by sockets: it is dropped, the swarm stays up, and
+//! another member is heard as before.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]
 
 use std::{
@@ -10,8 +11,8 @@ use std::{
 };
 
 use smt_gossip::{
-    Admission, Bytes, Challenge, EventReceiver, NetworkTag, PeerAddr, PeerRole, SwarmConfig, SwarmEvent, SwarmHandle,
-    keypair_from_seed, spawn,
+    Admission, Bytes, Challenge, EventReceiver, NetworkTag, PeerAddr, PeerRole, SwarmConfig,
+    SwarmEvent, SwarmHandle, keypair_from_seed, spawn,
 };
 use smt_hostile::{ATTACKS, Attack, Ground, Hostile, Material, Tally};
 
@@ -27,13 +28,19 @@ impl Admission for Claim {
     }
 
     fn judge(&self, challenge: &Challenge, proof: &[u8]) -> Result<PeerRole, String> {
-        Ok(if proof.is_empty() { PeerRole::Other } else { PeerRole::Member(challenge.speaker.to_bytes()) })
+        Ok(if proof.is_empty() {
+            PeerRole::Other
+        } else {
+            PeerRole::Member(challenge.speaker.to_bytes())
+        })
     }
 }
 
 async fn member(seed: u8) -> (SwarmHandle, EventReceiver) {
     let keypair = keypair_from_seed(&mut [seed; 32]).unwrap();
-    spawn(SwarmConfig::loopback(keypair, NETWORK, Arc::new(Claim(b"member")), &["t"])).await.unwrap()
+    spawn(SwarmConfig::loopback(keypair, NETWORK, Arc::new(Claim(b"member")), &["t"]))
+        .await
+        .unwrap()
 }
 
 fn hostile(word: &'static [u8]) -> Hostile {
@@ -54,16 +61,26 @@ async fn under(
     events: &mut EventReceiver,
 ) -> (Tally, Duration) {
     let stop = AtomicBool::new(false);
-    let attacking = by.flood(std::slice::from_ref(victim), std::slice::from_ref(&attack), 50_000.0, LONG, &stop);
+    let attacking = by.flood(
+        std::slice::from_ref(victim),
+        std::slice::from_ref(&attack),
+        50_000.0,
+        LONG,
+        &stop,
+    );
     let paying = async {
         let (begin, mut worst) = (Instant::now(), Duration::ZERO);
         while begin.elapsed() < Duration::from_millis(700) {
             let sent = Instant::now();
             friend.send(victim.peer, Bytes::from_static(b"a payment")).unwrap();
             let wait = async {
-                while !matches!(events.recv().await, Some(SwarmEvent::Message { body, .. }) if body == "a payment") {}
+                while !matches!(events.recv().await, Some(SwarmEvent::Message { body, .. }) if body == "a payment")
+                {
+                }
             };
-            tokio::time::timeout(LONG, wait).await.unwrap_or_else(|_| panic!("{}: a message is lost", attack.name));
+            tokio::time::timeout(LONG, wait)
+                .await
+                .unwrap_or_else(|_| panic!("{}: a message is lost", attack.name));
             worst = worst.max(sent.elapsed());
             tokio::time::sleep(Duration::from_millis(2)).await;
         }
@@ -89,7 +106,8 @@ async fn every_attack_ends_and_nobody_else_notices() {
     }
     for (name, by) in [("other peer", hostile(b"")), ("member", hostile(b"harm"))] {
         for attack in ATTACKS {
-            // A member may send so much that a flood of this rate is none yet; what it says is judged above the multiplexer.
+            // A member may send so much that a flood of this rate is none yet; what it says is
+            // judged above the multiplexer.
             let is_dropped = name == "other peer" && attack.ground >= Ground::Yamux;
             let begin = Instant::now();
             loop {
@@ -98,7 +116,11 @@ async fn every_attack_ends_and_nobody_else_notices() {
                 if tally.frames > 0 && (!is_dropped || tally.ended > 0) {
                     break;
                 }
-                assert!(begin.elapsed() < LONG, "{name}, {}: never hung up on, {tally:?}", attack.name);
+                assert!(
+                    begin.elapsed() < LONG,
+                    "{name}, {}: never hung up on, {tally:?}",
+                    attack.name
+                );
             }
             assert_eq!(victim.stats().restarts, 0, "{name}, {}: libp2p panicked", attack.name);
             assert_eq!(friend.connected(), [entry.peer], "{name}, {}", attack.name);

@@ -18,8 +18,8 @@ use clap::{Args, Subcommand};
 
 /// Verify, copy, prune and export the history that a node keeps with `--archive`.
 ///
-/// An archive is a directory of files that never change. These commands need no node, and trust nothing but the genesis hash. They can run
-/// while a node is writing the archive.
+/// An archive is a directory of files that never change. These commands need no node, and trust
+/// nothing but the genesis hash. They can run while a node is writing the archive.
 #[derive(Debug, Args)]
 pub struct ArchiveCommand {
     #[command(subcommand)]

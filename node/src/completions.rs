@@ -6,7 +6,8 @@ use std::io::{self, Write as _};
 
 /// Print a script that completes commands and flags in your shell.
 ///
-/// For bash, add `source <(smt-node completions bash)` to ~/.bashrc. The book's chapter on the wallet covers other shells.
+/// For bash, add `source <(smt-node completions bash)` to ~/.bashrc. The book's chapter on the
+/// wallet covers other shells.
 #[derive(Debug, Args)]
 pub struct CompletionsCommand {
     /// Your shell
@@ -22,7 +23,8 @@ impl CompletionsCommand {
         // The generator would panic on a closed pipe.
         let (mut script, name) = (Vec::new(), program.get_name().to_owned());
         clap_complete::generate(self.shell, &mut program, name, &mut script);
-        // For bash, the generator spells the hyphen of `smt-node` in two ways, and nothing after a subcommand would be completed.
+        // For bash, the generator spells the hyphen of `smt-node` in two ways, and nothing after a
+        // subcommand would be completed.
         let script = String::from_utf8(script)?.replace("smt__subcmd__node", "smt__node");
         match io::stdout().write_all(script.as_bytes()) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),

@@ -10,8 +10,8 @@ use std::path::PathBuf;
 
 /// Write the explorer as static files, for any web server.
 ///
-/// The page verifies what an endpoint says. That is worth more if the page does not come from that endpoint. The endpoint must have the
-/// page's origin, or `*`, in its setting rpc.allowed_origins.
+/// The page verifies what an endpoint says. That is worth more if the page does not come from that
+/// endpoint. The endpoint must have the page's origin, or `*`, in its setting rpc.allowed_origins.
 #[derive(Debug, Args)]
 pub struct ExplorerCommand {
     /// The directory for the files. It must be new or empty
@@ -37,14 +37,20 @@ impl ExplorerCommand {
         let page = pages::standalone_page(self.endpoint.as_deref(), self.genesis_hash, None);
         for file in pages::FILES.iter() {
             let bytes = if file.name == pages::INDEX { page.as_bytes() } else { file.bytes };
-            fs::write(self.dir.join(file.name), bytes).with_context(|| format!("cannot write {dir}/{}", file.name))?;
+            fs::write(self.dir.join(file.name), bytes)
+                .with_context(|| format!("cannot write {dir}/{}", file.name))?;
         }
-        Ok(output::print(&format!("The explorer is in {dir}. Serve that directory with any web server."))?)
+        Ok(output::print(&format!(
+            "The explorer is in {dir}. Serve that directory with any web server."
+        ))?)
     }
 }
 
 fn endpoint(text: &str) -> Result<String, &'static str> {
-    let url = text.parse::<axum::http::Uri>().ok().filter(|url| matches!(url.scheme_str(), Some("http" | "https")));
+    let url = text
+        .parse::<axum::http::Uri>()
+        .ok()
+        .filter(|url| matches!(url.scheme_str(), Some("http" | "https")));
     match url.as_ref().and_then(|url| url.authority()) {
         None => Err("expected a URL such as https://rpc.example.org"),
         Some(place) if place.as_str().contains('@') => {

@@ -1,4 +1,5 @@
-//! `smt-node faucet`: makes the key of a test network's faucet, which `smt-node run --faucet-key` serves.
+//! `smt-node faucet`: makes the key of a test network's faucet, which `smt-node run --faucet-key`
+//! serves.
 
 use anyhow::{Context as _, ensure};
 use clap::{Args, Subcommand};
@@ -21,8 +22,8 @@ pub struct FaucetCommand {
 enum Action {
     /// Write a new key, and print its address for the network's description.
     ///
-    /// The file is not encrypted, because a node starts unattended. Only its owner can read it. Serve the faucet with
-    /// `smt-node run --faucet-key FILE` or `smt-node join --faucet-key FILE`.
+    /// The file is not encrypted, because a node starts unattended. Only its owner can read it.
+    /// Serve the faucet with `smt-node run --faucet-key FILE` or `smt-node join --faucet-key FILE`.
     New {
         /// The key file to create
         #[arg(long, value_name = "FILE")]
@@ -54,12 +55,14 @@ fn create_key(file: &Path) -> anyhow::Result<SecretKey> {
     ensure!(!file.exists(), "{} already exists and is not overwritten", file.display());
     let seed = Seed::generate()?;
     let text = Zeroizing::new(hex::encode(seed.as_bytes()));
-    durable::create(file, text.as_bytes()).with_context(|| format!("cannot write {}", file.display()))?;
+    durable::create(file, text.as_bytes())
+        .with_context(|| format!("cannot write {}", file.display()))?;
     Ok(SecretKey::from_seed(*seed.as_bytes()))
 }
 
 /// Reads a faucet's key: 64 hex digits in a file that only its owner can read.
 pub(crate) fn read_key(file: &Path) -> anyhow::Result<SecretKey> {
-    let seed = read_seed(file).with_context(|| format!("cannot use {} as the faucet's key", file.display()))?;
+    let seed = read_seed(file)
+        .with_context(|| format!("cannot use {} as the faucet's key", file.display()))?;
     Ok(SecretKey::from_seed(*seed.as_bytes()))
 }

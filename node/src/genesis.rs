@@ -25,11 +25,13 @@ use std::path::{Path, PathBuf};
 
 /// Found a network, restart one, or describe one.
 ///
-/// For a test network or a network of value, each node operator runs `genesis operator` and sends the public file to a coordinator. The
-/// coordinator writes a description, from which everybody builds the same genesis with `genesis build`. No secret leaves its machine.
+/// For a test network or a network of value, each node operator runs `genesis operator` and sends
+/// the public file to a coordinator. The coordinator writes a description, from which everybody
+/// builds the same genesis with `genesis build`. No secret leaves its machine.
 ///
-/// Without a command, --seed and --out create a development network with a key file for each replica. It is INSECURE, because anybody can
-/// derive all keys from the seed. Each replica has a faucet account. Existing files are never overwritten.
+/// Without a command, --seed and --out create a development network with a key file for each
+/// replica. It is INSECURE, because anybody can derive all keys from the seed. Each replica has a
+/// faucet account. Existing files are never overwritten.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true, arg_required_else_help = true)]
 pub struct GenesisCommand {
@@ -47,17 +49,20 @@ enum Action {
     Operator(operator::OperatorCommand),
     /// Build a network's genesis and address book from its description and the operators' files.
     ///
-    /// The same files give the same genesis hash on every machine, so each operator should build it and compare. The seats are spread as
-    /// evenly as possible, and the output says who could stop or fork a shard alone.
+    /// The same files give the same genesis hash on every machine, so each operator should build it
+    /// and compare. The seats are spread as evenly as possible, and the output says who could stop
+    /// or fork a shard alone.
     Build(build::BuildCommand),
     /// Export the store of a stopped node, so that a new genesis can continue its network.
     ///
-    /// An export has the shard's state, and the payments and operations that came after its last cut. It holds no secret key, but on a
-    /// closed network it shows the state of all objects. The store is not changed. `genesis build --from` and `dev --from` read exports.
+    /// An export has the shard's state, and the payments and operations that came after its last
+    /// cut. It holds no secret key, but on a closed network it shows the state of all objects. The
+    /// store is not changed. `genesis build --from` and `dev --from` read exports.
     Export(export::ExportCommand),
     /// Describe a genesis in words: kind, shards, money, limits and seats.
     Show {
-        /// A genesis file, or a directory with genesis.bin. If the directory has network.toml too, the operators are shown
+        /// A genesis file, or a directory with genesis.bin. If the directory has network.toml too,
+        /// the operators are shown
         path: PathBuf,
     },
 }
@@ -85,7 +90,8 @@ fn show(path: &Path) -> anyhow::Result<()> {
     smt_genesis::network::check_possession(&genesis)?;
     let source = if book.is_some() {
         format!(
-            "\nOperators and addresses are taken from {NETWORK_FILE}. To verify them, repeat `smt-node genesis build`.\n"
+            "\nOperators and addresses are taken from {NETWORK_FILE}. To verify them, repeat \
+             `smt-node genesis build`.\n"
         )
     } else {
         String::new()
@@ -102,8 +108,8 @@ fn show(path: &Path) -> anyhow::Result<()> {
 
 /// Writes a new file that everybody can read.
 fn publish(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
-    let written =
-        durable::create(path, bytes).and_then(|()| fs::set_permissions(path, fs::Permissions::from_mode(0o644)));
+    let written = durable::create(path, bytes)
+        .and_then(|()| fs::set_permissions(path, fs::Permissions::from_mode(0o644)));
     written.with_context(|| format!("writing {}", path.display()))
 }
 

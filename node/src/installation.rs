@@ -1,7 +1,8 @@
 //! Finds the files that a release installs beside the program.
 //!
-//! The program is `PREFIX/bin/smt-node`, and its files are in `PREFIX/share/smt-node`. The prefix is the archive's folder, or `/usr` for
-//! the Debian package. It may be read-only, so nothing is written there.
+//! The program is `PREFIX/bin/smt-node`, and its files are in `PREFIX/share/smt-node`. The prefix
+//! is the archive's folder, or `/usr` for the Debian package. It may be read-only, so nothing is
+//! written there.
 
 use smt_zk::artefacts;
 use std::path::{Path, PathBuf};
@@ -10,7 +11,8 @@ use std::{env, io};
 /// A compiled circuit is in none of the directories where it could be.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "the compiled circuit {name} is not in {searched}; install the whole archive or the Debian package of smt-node"
+    "the compiled circuit {name} is not in {searched}; install the whole archive or the Debian \
+     package of smt-node"
 )]
 pub(crate) struct NoCircuit {
     name: String,
@@ -21,23 +23,35 @@ pub(crate) struct NoCircuit {
 pub(crate) fn find_circuit(given: Option<&Path>, name: &str) -> Result<PathBuf, NoCircuit> {
     let installed = prefix().join("share/smt-node/circuits");
     let folders = || given.into_iter().chain([installed.as_path()]);
-    folders().find(|folder| artefacts::is_there(folder, name)).map(Path::to_owned).ok_or_else(|| {
-        let searched: Vec<String> = folders().map(|folder| folder.display().to_string()).collect();
-        NoCircuit { name: name.to_owned(), searched: searched.join(" or ") }
-    })
+    folders().find(|folder| artefacts::is_there(folder, name)).map(Path::to_owned).ok_or_else(
+        || {
+            let searched: Vec<String> =
+                folders().map(|folder| folder.display().to_string()).collect();
+            NoCircuit { name: name.to_owned(), searched: searched.join(" or ") }
+        },
+    )
 }
 
-/// The directory for development keys, which can be made again: that of `--circuits`, or else the user's cache.
+/// The directory for development keys, which can be made again: that of `--circuits`, or else the
+/// user's cache.
 pub(crate) fn key_folder(given: Option<&Path>) -> PathBuf {
     given.map_or_else(|| cache().join("smt-node"), Path::to_owned)
 }
 
 fn cache() -> PathBuf {
-    let choices = [env::var_os("XDG_CACHE_HOME").map(PathBuf::from), env::home_dir().map(|home| home.join(".cache"))];
-    choices.into_iter().flatten().find(|folder| folder.is_absolute()).unwrap_or_else(|| "/var/cache".into())
+    let choices = [
+        env::var_os("XDG_CACHE_HOME").map(PathBuf::from),
+        env::home_dir().map(|home| home.join(".cache")),
+    ];
+    choices
+        .into_iter()
+        .flatten()
+        .find(|folder| folder.is_absolute())
+        .unwrap_or_else(|| "/var/cache".into())
 }
 
-/// The installed program, without links. After an upgrade that is the new one, which fits the circuits beside it.
+/// The installed program, without links. After an upgrade that is the new one, which fits the
+/// circuits beside it.
 pub(crate) fn program() -> io::Result<PathBuf> {
     let running = env::current_exe()?;
     // Linux appends this to the name of a file that was replaced.

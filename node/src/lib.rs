@@ -1,4 +1,5 @@
-//! The commands of `smt-node`. The crates beside this one do the work; `main.rs` lists the commands.
+//! The commands of `smt-node`. The crates beside this one do the work; `main.rs` lists the
+//! commands.
 //!
 //! | module | commands |
 //! | --- | --- |

@@ -7,8 +7,8 @@ use smt_base::logging;
 use smt_base::output::say;
 use smt_base::text::unless_secret;
 use smt_node::admin::{
-    BudgetsCommand, ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, RulesCommand, SeatCommand,
-    SnapshotCommand, StatusCommand,
+    BudgetsCommand, ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, RulesCommand,
+    SeatCommand, SnapshotCommand, StatusCommand,
 };
 use smt_node::archive::ArchiveCommand;
 use smt_node::completions::CompletionsCommand;
@@ -28,12 +28,14 @@ use smt_node::wallet::{ReceiptCommand, WalletCommand};
 use smt_node::zk::ZkCommand;
 use std::process::ExitCode;
 
-/// The system's allocator does not return the memory that requests have used, and takes more each time. RocksDB uses this one too.
+/// The system's allocator does not return the memory that requests have used, and takes more each
+/// time. RocksDB uses this one too.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Lets the allocator keep unused memory for five seconds instead of one. Each epoch needs again what the last one has freed, and memory
-/// from the kernel costs page faults. The allocator's own variable still counts.
+/// Lets the allocator keep unused memory for five seconds instead of one. Each epoch needs again
+/// what the last one has freed, and memory from the kernel costs page faults. The allocator's own
+/// variable still counts.
 fn keep_unused_memory() {
     /// `mi_option_purge_delay` of `mimalloc.h`, in milliseconds. The crate has no name for it.
     const PURGE_DELAY: libmimalloc_sys::mi_option_t = 15;
@@ -46,7 +48,8 @@ fn keep_unused_memory() {
     }
 }
 
-/// `scripts/release` adds the commit. Other builds leave it out, because each commit would make cargo compile the program again.
+/// `scripts/release` adds the commit. Other builds leave it out, because each commit would make
+/// cargo compile the program again.
 const VERSION: &str = match option_env!("SMT_RELEASE") {
     Some(release) => release,
     None => concat!(env!("CARGO_PKG_VERSION"), " (built from source)"),
@@ -55,10 +58,11 @@ const VERSION: &str = match option_env!("SMT_RELEASE") {
 /// A sharded ledger for payments and shared objects: node, wallet and tools.
 #[derive(Parser)]
 #[command(version = VERSION, arg_required_else_help = true)]
-#[command(after_help = "Start with `smt-node dev`. The book is in share/doc/smt-node/book of the archive, or of /usr.")]
+#[command(after_help = "Start with `smt-node dev`. The book is in share/doc/smt-node/book of the \
+                        archive, or of /usr.")]
 struct Cli {
-    /// Log filter, such as `info` or `smt_node=debug,info`. Logs go to standard error [env: SMT_LOG] [default: smt_node=info,warn
-    /// for `run` and `join`, and otherwise warn]
+    /// Log filter, such as `info` or `smt_node=debug,info`. Logs go to standard error [env:
+    /// SMT_LOG] [default: smt_node=info,warn for `run` and `join`, and otherwise warn]
     #[arg(long, global = true, value_name = "FILTER")]
     log: Option<String>,
     #[command(subcommand)]
@@ -99,30 +103,49 @@ enum Command {
 
 fn main() -> ExitCode {
     keep_unused_memory();
-    let matches =
-        without_empty_variables(Cli::command()).try_get_matches().unwrap_or_else(|error| without_secrets(error).exit());
+    let matches = without_empty_variables(Cli::command())
+        .try_get_matches()
+        .unwrap_or_else(|error| without_secrets(error).exit());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let log = cli.log.as_deref();
     match cli.command {
-        Command::Dev(dev) => {
-            with_settings(dev.settings(log), |settings| settings.log.clone(), |layered| dev.run(layered))
+        Command::Dev(dev) => with_settings(
+            dev.settings(log),
+            |settings| settings.log.clone(),
+            |layered| dev.run(layered),
+        ),
+        Command::Genesis(genesis) => {
+            with_logging(log, || ended(genesis.run().map(|()| ExitCode::SUCCESS)))
         }
-        Command::Genesis(genesis) => with_logging(log, || ended(genesis.run().map(|()| ExitCode::SUCCESS))),
         Command::Init(init) => with_logging(log, || ended(init.run().map(|()| ExitCode::SUCCESS))),
-        Command::Run(run) => {
-            with_settings(run.settings(log), |settings| settings.log.clone(), |layered| run.run(layered))
+        Command::Run(run) => with_settings(
+            run.settings(log),
+            |settings| settings.log.clone(),
+            |layered| run.run(layered),
+        ),
+        Command::Join(join) => with_settings(
+            join.settings(log),
+            |settings| settings.log.clone(),
+            |layered| join.run(layered),
+        ),
+        Command::Faucet(faucet) => {
+            with_logging(log, || ended(faucet.run().map(|()| ExitCode::SUCCESS)))
         }
-        Command::Join(join) => {
-            with_settings(join.settings(log), |settings| settings.log.clone(), |layered| join.run(layered))
+        Command::Snapshot(snapshot) => {
+            with_logging(log, || ended(snapshot.run().map(|()| ExitCode::SUCCESS)))
         }
-        Command::Faucet(faucet) => with_logging(log, || ended(faucet.run().map(|()| ExitCode::SUCCESS))),
-        Command::Snapshot(snapshot) => with_logging(log, || ended(snapshot.run().map(|()| ExitCode::SUCCESS))),
-        Command::Archive(archive) => with_logging(log, || ended(archive.run().map(|()| ExitCode::SUCCESS))),
+        Command::Archive(archive) => {
+            with_logging(log, || ended(archive.run().map(|()| ExitCode::SUCCESS)))
+        }
         Command::Status(status) => with_logging(log, || ended(status.run())),
         Command::Peers(peers) => with_logging(log, || ended(peers.run())),
         Command::Seat(seat) => with_logging(log, || ended(seat.run().map(|()| ExitCode::SUCCESS))),
-        Command::Rules(rules) => with_logging(log, || ended(rules.run().map(|()| ExitCode::SUCCESS))),
-        Command::Budgets(budgets) => with_logging(log, || ended(budgets.run().map(|()| ExitCode::SUCCESS))),
+        Command::Rules(rules) => {
+            with_logging(log, || ended(rules.run().map(|()| ExitCode::SUCCESS)))
+        }
+        Command::Budgets(budgets) => {
+            with_logging(log, || ended(budgets.run().map(|()| ExitCode::SUCCESS)))
+        }
         Command::Config(config) => config.run(log).unwrap_or_else(|error| wrong(&chain(error))),
         Command::Db(db) => with_logging(log, || ended(db.run())),
         Command::LogLevel(level) => with_logging(log, || ended(level.run())),
@@ -134,14 +157,19 @@ fn main() -> ExitCode {
         Command::Receipt(receipt) => with_logging(log, || receipt.run()),
         Command::Network(network) => with_logging(log, || network.run()),
         Command::Explorer(explorer) => ended(explorer.run().map(|()| ExitCode::SUCCESS)),
-        Command::Completions(completions) => ended(completions.run(Cli::command()).map(|()| ExitCode::SUCCESS)),
-        Command::Reference(reference) => ended(reference.run(Cli::command()).map(|()| ExitCode::SUCCESS)),
+        Command::Completions(completions) => {
+            ended(completions.run(Cli::command()).map(|()| ExitCode::SUCCESS))
+        }
+        Command::Reference(reference) => {
+            ended(reference.run(Cli::command()).map(|()| ExitCode::SUCCESS))
+        }
     }
 }
 
 /// An error in the command line, without a word that may be a secret in the wrong place.
 fn without_secrets(mut error: clap::Error) -> clap::Error {
-    for kind in [ContextKind::InvalidValue, ContextKind::InvalidArg, ContextKind::InvalidSubcommand] {
+    for kind in [ContextKind::InvalidValue, ContextKind::InvalidArg, ContextKind::InvalidSubcommand]
+    {
         if let Some(ContextValue::String(word)) = error.get(kind)
             && unless_secret(word) != word
         {
@@ -155,10 +183,15 @@ fn without_secrets(mut error: clap::Error) -> clap::Error {
 
 /// Treats an empty environment variable as unset.
 fn without_empty_variables(command: clap::Command) -> clap::Command {
-    let is_empty = |arg: &clap::Arg| arg.get_env().and_then(std::env::var_os).is_some_and(|value| value.is_empty());
-    let names: Vec<String> = command.get_subcommands().map(|inner| inner.get_name().to_owned()).collect();
+    let is_empty = |arg: &clap::Arg| {
+        arg.get_env().and_then(std::env::var_os).is_some_and(|value| value.is_empty())
+    };
+    let names: Vec<String> =
+        command.get_subcommands().map(|inner| inner.get_name().to_owned()).collect();
     let command = command.mut_args(|arg| if is_empty(&arg) { arg.env(None::<&str>) } else { arg });
-    names.into_iter().fold(command, |command, name| command.mut_subcommand(name, without_empty_variables))
+    names
+        .into_iter()
+        .fold(command, |command, name| command.mut_subcommand(name, without_empty_variables))
 }
 
 /// The log filter can also come from the settings file, so settings are read first.
@@ -175,7 +208,8 @@ fn with_settings<S: Settings>(
     match logging::set_up(&filter) {
         Ok(()) => {
             warn_of_strange_variables(layered.ignored());
-            let code = ended(logging::detach().map_err(anyhow::Error::new).and_then(|()| run(&layered)));
+            let code =
+                ended(logging::detach().map_err(anyhow::Error::new).and_then(|()| run(&layered)));
             logging::flush();
             code
         }
@@ -183,14 +217,17 @@ fn with_settings<S: Settings>(
     }
 }
 
-/// Warns of those ignored variables that no other command reads either. `SMT_NODE` and `SMT_TEST_*` belong to the project's tests.
+/// Warns of those ignored variables that no other command reads either. `SMT_NODE` and `SMT_TEST_*`
+/// belong to the project's tests.
 fn warn_of_strange_variables(ignored: &[String]) {
     fn reads(command: &clap::Command, name: &str) -> bool {
         command.get_arguments().any(|arg| arg.get_env().is_some_and(|variable| variable == name))
             || command.get_subcommands().any(|inner| reads(inner, name))
     }
-    let settings = [config::variables::<DevSettings>(), config::variables::<RunSettings>()].concat();
-    for name in ignored.iter().filter(|name| *name != "SMT_NODE" && !name.starts_with("SMT_TEST_")) {
+    let settings =
+        [config::variables::<DevSettings>(), config::variables::<RunSettings>()].concat();
+    for name in ignored.iter().filter(|name| *name != "SMT_NODE" && !name.starts_with("SMT_TEST_"))
+    {
         if !settings.contains(name) && !reads(&Cli::command(), name) {
             tracing::warn!("the variable {name} is no setting of this program and is ignored");
         }

@@ -52,7 +52,8 @@ enum Action {
 struct Add {
     /// Your name for the network
     name: NetworkName,
-    /// Its endpoints, http:// or https://. Commands begin at the first one that is ready, and go on at the next if it fails
+    /// Its endpoints, http:// or https://. Commands begin at the first one that is ready, and go on
+    /// at the next if it fails
     #[arg(value_name = "URL", required_unless_present = "genesis", value_parser = names::endpoint)]
     endpoints: Vec<String>,
     /// The genesis hash, from a source you trust
@@ -91,7 +92,9 @@ impl NetworkCommand {
 
 fn add(dir: &Path, flags: &Add) -> Result<(), Failure> {
     let file = match &flags.genesis {
-        Some(path) => durable::read(path, MAX_GENESIS_BYTES).map_err(|error| Failure::file(path, &error))?,
+        Some(path) => {
+            durable::read(path, MAX_GENESIS_BYTES).map_err(|error| Failure::file(path, &error))?
+        }
         None => fetch(flags)?,
     };
     names::save(dir, Some(&flags.name), flags.genesis_hash, &file, &flags.endpoints)?;
@@ -103,7 +106,9 @@ fn add(dir: &Path, flags: &Add) -> Result<(), Failure> {
 
 /// The genesis file. Asks every endpoint, so that one of another network is refused now.
 fn fetch(flags: &Add) -> Result<Vec<u8>, Failure> {
-    let remote = |endpoints| Remote::named(flags.name.clone(), Named { genesis_hash: flags.genesis_hash, endpoints });
+    let remote = |endpoints| {
+        Remote::named(flags.name.clone(), Named { genesis_hash: flags.genesis_hash, endpoints })
+    };
     let (mut answering, mut silent) = (None, Vec::new());
     for url in &flags.endpoints {
         let remote = remote(vec![url.clone()]);
@@ -113,7 +118,8 @@ fn fetch(flags: &Add) -> Result<Vec<u8>, Failure> {
             Err(failure) => silent.push(failure.message.clone()),
         }
     }
-    let remote = answering.ok_or_else(|| Failure::text(Exit::Unfinished, "unreachable", silent.join("; ")))?;
+    let remote = answering
+        .ok_or_else(|| Failure::text(Exit::Unfinished, "unreachable", silent.join("; ")))?;
     silent.iter().for_each(|reason| say(&format!("warning: {reason}")));
     Ok(remote.genesis(flags.genesis_hash)?.to_bytes())
 }
@@ -126,7 +132,8 @@ fn list(dir: &Path) -> Result<Report, Failure> {
     for (name, Named { genesis_hash, endpoints }) in names.iter() {
         // `wallet forget` may have set the genesis aside.
         let network = Network::by_hash(dir, *genesis_hash).ok();
-        let (kind, number) = network.map(|network| (network.genesis().kind().as_str(), network.id().0)).unzip();
+        let (kind, number) =
+            network.map(|network| (network.genesis().kind().as_str(), network.id().0)).unzip();
         lines.push(title(name));
         lines.extend(kind.map(|kind| format!("    kind      {kind}")));
         lines.push(format!("    genesis   {genesis_hash}"));

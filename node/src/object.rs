@@ -76,10 +76,11 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
     }
     let session = || Session::open(choice.remote(rpc.clone())?, &choice);
     let key = |session: &Session, signer: &Signer| Signing::of(choice.dir()?, session, signer);
-    let signed = |signer: &Signer, command: &dyn Fn(&Session, &Signing) -> Result<Report, Failure>| {
-        let session = session()?;
-        command(&session, &key(&session, signer)?)
-    };
+    let signed =
+        |signer: &Signer, command: &dyn Fn(&Session, &Signing) -> Result<Report, Failure>| {
+            let session = session()?;
+            command(&session, &key(&session, signer)?)
+        };
     match action {
         Action::New(flags) => new::create(&flags.folder, flags.template),
         Action::Dev(flags) => dev::run(&flags, choice.remote(rpc.clone())?, &choice),
@@ -97,7 +98,8 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
             let session = session()?;
             let existing_key = || -> Result<Signing, Failure> {
                 if flags.signer.would_create_key(&choice.dir()?, session.hrp) {
-                    let text = "you have no key for objects yet; name one of your wallet's keys with --from NAME";
+                    let text = "you have no key for objects yet; name one of your wallet's keys \
+                                with --from NAME";
                     return Err(Failure::text(Exit::Usage, "no_key", text));
                 }
                 key(&session, &flags.signer)
@@ -107,26 +109,52 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
                 && flags.holder.is_some()
                 && let Err(failure) = existing_key()
             {
-                say(&format!("note: without a login, a closed network hides an object's errors: {}", failure.message));
+                say(&format!(
+                    "note: without a login, a closed network hides an object's errors: {}",
+                    failure.message
+                ));
             }
             let own = || Ok(existing_key()?.key.public().address());
-            storage::show(&session, &flags.holder.as_ref().map_or_else(own, |name| storage::holder(&session, name))?)
+            storage::show(
+                &session,
+                &flags.holder.as_ref().map_or_else(own, |name| storage::holder(&session, name))?,
+            )
         }
-        Action::Fund(flags) => signed(&flags.signer, &|session, key| storage::fund(session, key, &flags)),
-        Action::Sponsor(flags) => signed(&flags.signer, &|session, key| gas::sponsor(session, key, &flags)),
-        Action::Release(flags) => signed(&flags.signer, &|session, key| storage::release(session, key, &flags)),
-        Action::Remove(flags) => signed(&flags.signer, &|session, key| storage::remove(session, key, &flags)),
-        Action::HandOver(flags) => signed(&flags.signer, &|session, key| ownership::hand_over(session, key, &flags)),
-        Action::Retry(flags) => signed(&flags.signer, &|session, key| replies::retry(session, key, &flags)),
+        Action::Fund(flags) => {
+            signed(&flags.signer, &|session, key| storage::fund(session, key, &flags))
+        }
+        Action::Sponsor(flags) => {
+            signed(&flags.signer, &|session, key| gas::sponsor(session, key, &flags))
+        }
+        Action::Release(flags) => {
+            signed(&flags.signer, &|session, key| storage::release(session, key, &flags))
+        }
+        Action::Remove(flags) => {
+            signed(&flags.signer, &|session, key| storage::remove(session, key, &flags))
+        }
+        Action::HandOver(flags) => {
+            signed(&flags.signer, &|session, key| ownership::hand_over(session, key, &flags))
+        }
+        Action::Retry(flags) => {
+            signed(&flags.signer, &|session, key| replies::retry(session, key, &flags))
+        }
         Action::Call(flags) => {
             let session = session()?;
             call::run(&session, &flags, || key(&session, &flags.signer))
         }
-        Action::Watch(flags) => session()?.reading(&flags.signer, |session| look::watch(session, &flags, json)),
-        Action::Logs(flags) => session()?.reading(&flags.signer, |session| look::logs(session, &flags, json)),
+        Action::Watch(flags) => {
+            session()?.reading(&flags.signer, |session| look::watch(session, &flags, json))
+        }
+        Action::Logs(flags) => {
+            session()?.reading(&flags.signer, |session| look::logs(session, &flags, json))
+        }
         Action::Client(flags) => client::run(&flags, session),
-        Action::State(flags) => session()?.reading(&flags.signer, |session| look::state(session, &flags, json)),
-        Action::Replay(flags) => session()?.reading(&flags.signer, |session| look::replay(session, &flags)),
+        Action::State(flags) => {
+            session()?.reading(&flags.signer, |session| look::state(session, &flags, json))
+        }
+        Action::Replay(flags) => {
+            session()?.reading(&flags.signer, |session| look::replay(session, &flags))
+        }
     }
 }
 
@@ -141,7 +169,8 @@ fn compile(flags: &Build) -> Result<Report, Failure> {
 }
 
 fn dry_run() -> Result<Report, Failure> {
-    let (failed, mut request) = (|text: String| Failure::text(Exit::Failed, "dry_run", text), Vec::new());
+    let (failed, mut request) =
+        (|text: String| Failure::text(Exit::Failed, "dry_run", text), Vec::new());
     std::io::stdin().read_to_end(&mut request).map_err(|error| failed(error.to_string()))?;
     let reply = smt_ledger::objects::dry_run(&described(".".as_ref())?.0, &request);
     let reply = hex::encode(reply.map_err(|refusal| failed(refusal.text))?);

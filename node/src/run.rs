@@ -8,10 +8,11 @@
 //! | `faucet` | checks a faucet's settings against the network |
 //! | [`cli`] | the command: start, ready line, stop |
 //!
-//! A replica finds its peers in the address book, or through any running replica and the address records that replicas
-//! sign and exchange ([`smt_replica::peers`]). It keeps dialling them with back-off, so processes may start in any order.
-//! *Ready* means that the endpoint answers and peers are being dialled. A replica votes only after q − 1 members of its
-//! committee have reported what they know about its earlier votes; readiness in `smt_getNodeInfo` shows this.
+//! A replica finds its peers in the address book, or through any running replica and the address
+//! records that replicas sign and exchange ([`smt_replica::peers`]). It keeps dialling them with
+//! back-off, so processes may start in any order. *Ready* means that the endpoint answers and peers
+//! are being dialled. A replica votes only after q − 1 members of its committee have reported what
+//! they know about its earlier votes; readiness in `smt_getNodeInfo` shows this.
 
 pub(crate) mod admission;
 pub mod cli;

@@ -1,4 +1,5 @@
-//! Lists the files of `smt-client` and of the crates that it needs, for the copy that `smt-node object client` writes.
+//! Lists the files of `smt-client` and of the crates that it needs, for the copy that
+//! `smt-node object client` writes.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -33,7 +34,8 @@ fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
         let path = entry?.path();
         if path.is_dir() {
             found.extend(files(&path)?);
-        } else if path.extension().is_some_and(|extension| extension == "rs" || extension == "bin") {
+        } else if path.extension().is_some_and(|extension| extension == "rs" || extension == "bin")
+        {
             found.push(path);
         }
     }

@@ -4,7 +4,8 @@
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
     clippy::cast_possible_truncation,
-    reason = "arithmetic kernel: turns are 0 to 2, depths at most 162, and a batch has fewer than 2^32 items"
+    reason = "arithmetic kernel: turns are 0 to 2, depths at most 162, and a batch has fewer than \
+              2^32 items"
 )]
 
 use crate::cell::{Named, Ref};
@@ -30,7 +31,11 @@ impl Partition {
                     }
                 } else {
                     // A node with one child would make the root depend on history.
-                    item.at = node.children.into_iter().find(|child| !child.is_nothing()).unwrap_or(Ref::NOTHING);
+                    item.at = node
+                        .children
+                        .into_iter()
+                        .find(|child| !child.is_nothing())
+                        .unwrap_or(Ref::NOTHING);
                     self.drop_node(number);
                 }
             }
@@ -42,7 +47,11 @@ impl Partition {
         hash_blocks(blocks, hashes);
         let mut done = hashes.iter();
         for item in here.iter() {
-            let hash = if item.at.is_nothing() { EMPTY_HASH } else { *done.next().expect("one hash a block") };
+            let hash = if item.at.is_nothing() {
+                EMPTY_HASH
+            } else {
+                *done.next().expect("one hash a block")
+            };
             let Some(parent) = above.get_mut(item.parent as usize) else {
                 self.set_root(item, hash);
                 continue;
@@ -74,7 +83,12 @@ impl Partition {
 
     fn set_root(&mut self, item: &Item, hash: Hash) {
         let PartitionRoot { sum, len, .. } = self.root;
-        self.root =
-            PartitionRoot { at: item.at, hash, sum: sum.wrapping_add(item.delta), len, apex: self.apex(item.at) };
+        self.root = PartitionRoot {
+            at: item.at,
+            hash,
+            sum: sum.wrapping_add(item.delta),
+            len,
+            apex: self.apex(item.at),
+        };
     }
 }

@@ -1,7 +1,7 @@
 //! Leaves and inner nodes in memory, and references to them.
 //!
-//! A cell does not know its slot's depth: who walks the trie knows it from the node above. So a node
-//! that only moves up or down (a neighbour came or went) keeps its cell.
+//! A cell does not know its slot's depth: who walks the trie knows it from the node above. So a
+//! node that only moves up or down (a neighbour came or went) keeps its cell.
 
 #![allow(
     clippy::indexing_slicing,
@@ -175,8 +175,13 @@ impl LeafCell {
     /// A long value is put into `long`.
     #[inline]
     pub(crate) fn new(key: Key, value: &[u8], sum: u64, stamp: Stamp, long: &mut Values) -> Self {
-        let value_len = u16::try_from(value.len()).expect("an update checks that values are at most 1,024 bytes");
-        let value = if value.len() <= SHORT_MAX { padded(value) } else { padded(&long.put(value).to_le_bytes()) };
+        let value_len = u16::try_from(value.len())
+            .expect("an update checks that values are at most 1,024 bytes");
+        let value = if value.len() <= SHORT_MAX {
+            padded(value)
+        } else {
+            padded(&long.put(value).to_le_bytes())
+        };
         Self { key, value, sum, value_len, stamp, ..Self::zeroed() }
     }
 
@@ -184,7 +189,8 @@ impl LeafCell {
     #[inline]
     pub(crate) fn long(&self) -> Option<ValueRef> {
         let ([a, b, c, d, ..], len) = (self.value, self.value_len);
-        (usize::from(len) > SHORT_MAX).then_some(ValueRef { number: u32::from_le_bytes([a, b, c, d]), len })
+        (usize::from(len) > SHORT_MAX)
+            .then_some(ValueRef { number: u32::from_le_bytes([a, b, c, d]), len })
     }
 
     #[inline]

@@ -4,7 +4,8 @@
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
     clippy::cast_possible_truncation,
-    reason = "arithmetic kernel: turns are 0 to 2, depths at most 162, and a batch has fewer than 2^32 items"
+    reason = "arithmetic kernel: turns are 0 to 2, depths at most 162, and a batch has fewer than \
+              2^32 items"
 )]
 
 use crate::cell::{Named, NodeCell, Ref, common_head, span, trit_of_head};
@@ -41,7 +42,10 @@ impl Partition {
         match item.at.named() {
             Named::Node(number) => {
                 let node = self.nodes.get(number);
-                if node.is_shallow() && first.head >= node.head && last.head - node.head < span(node.branch) {
+                if node.is_shallow()
+                    && first.head >= node.head
+                    && last.head - node.head < span(node.branch)
+                {
                     let number = self.own_node(number);
                     item.at = Ref::node(number);
                     let node = self.nodes.get(number);
@@ -70,7 +74,15 @@ impl Partition {
             let (from, to) = (bounds[turn], bounds[turn + 1]);
             if from < to {
                 let at = children[turn];
-                next.push(Item { at, parent: index, turn: turn as u8, slot: branch + 1, from, to, delta: 0 });
+                next.push(Item {
+                    at,
+                    parent: index,
+                    turn: turn as u8,
+                    slot: branch + 1,
+                    from,
+                    to,
+                    delta: 0,
+                });
             }
         }
     }
@@ -92,7 +104,8 @@ impl Partition {
         }
     }
 
-    /// The general case: empty slots, leaves among other keys, skips that changes part from, deep nodes.
+    /// The general case: empty slots, leaves among other keys, skips that changes part from, deep
+    /// nodes.
     fn reshape<B: Batch + ?Sized>(
         &mut self,
         item: &mut Item,
@@ -104,7 +117,8 @@ impl Partition {
         // Removals of what cannot be here fall away first, so that they copy and shape nothing.
         let here = &mut changes[item.range()];
         let kept = keep(here, |change| {
-            batch.leaf(change.position).is_some() || self.may_hold(item.at, change, batch.key(change.position))
+            batch.leaf(change.position).is_some()
+                || self.may_hold(item.at, change, batch.key(change.position))
         });
         let here = &here[..kept];
         item.to = item.from + kept as u32;
@@ -153,8 +167,15 @@ impl Partition {
             let empty = [0, parts[0], parts[1], kept];
             if empty[turn] == empty[turn + 1] {
                 let at = item.from + empty[turn] as u32;
-                let moved =
-                    Item { at: old, parent: index, turn: turn as u8, slot: branch + 1, from: at, to: at, delta: 0 };
+                let moved = Item {
+                    at: old,
+                    parent: index,
+                    turn: turn as u8,
+                    slot: branch + 1,
+                    from: at,
+                    to: at,
+                    delta: 0,
+                };
                 next.push(moved);
             }
         }
@@ -175,7 +196,9 @@ impl Partition {
     fn shared(&self, at: Ref, change: &Change, key: &Key) -> u8 {
         let (head, branch) = match at.named() {
             Named::Nothing => return 0,
-            Named::Leaf(leaf) => (leading_trits(&self.leaves.get(leaf).key), smt_trie_proof::PATH_TRITS),
+            Named::Leaf(leaf) => {
+                (leading_trits(&self.leaves.get(leaf).key), smt_trie_proof::PATH_TRITS)
+            }
             Named::Node(node) => (self.nodes.get(node).head, self.nodes.get(node).branch),
         };
         let shared = common_head(head, change.head);
@@ -248,6 +271,9 @@ fn cut_any<B: Batch + ?Sized>(changes: &[Change], head: u64, branch: u8, batch: 
     if branch < LEADING_TRITS {
         return cut(changes, head, branch);
     }
-    let upto = |trit| changes.partition_point(|change| KeyPath::new(batch.key(change.position)).trit(branch) < trit);
+    let upto = |trit| {
+        changes
+            .partition_point(|change| KeyPath::new(batch.key(change.position)).trit(branch) < trit)
+    };
     [upto(1), upto(2)]
 }

@@ -1,7 +1,9 @@
 //! Converts a node in memory to the one or two nodes of the hash format.
 
 use crate::cell::NodeCell;
-use smt_trie_proof::{EMPTY_HASH, Hash, InnerNode, KeyPath, LEADING_TRITS, SKIP_TRITS_MAX, Skip, block_hash};
+use smt_trie_proof::{
+    EMPTY_HASH, Hash, InnerNode, KeyPath, LEADING_TRITS, SKIP_TRITS_MAX, Skip, block_hash,
+};
 
 /// An inner node as the hash format has it: for a long skip, two nodes.
 #[derive(Clone, Copy, Debug)]
@@ -13,8 +15,8 @@ pub(crate) struct Levels {
 }
 
 impl Levels {
-    /// The node of `cell` in a slot at depth `slot`. `path` is that of any key below; it is asked for only where the
-    /// cell does not hold enough of it.
+    /// The node of `cell` in a slot at depth `slot`. `path` is that of any key below; it is asked
+    /// for only where the cell does not hold enough of it.
     pub(crate) fn new(cell: &NodeCell, slot: u8, path: impl FnOnce() -> KeyPath) -> Self {
         let len = cell.branch.saturating_sub(slot);
         let node = |slot, skip, children| InnerNode { slot, skip, sum: cell.sum, children };
@@ -23,7 +25,10 @@ impl Levels {
         }
         let path = path();
         let Some(rest) = len.checked_sub(SKIP_TRITS_MAX.saturating_add(1)) else {
-            return Self { chain: None, last: node(slot, Skip::of_path(&path, slot, len), cell.hashes) };
+            return Self {
+                chain: None,
+                last: node(slot, Skip::of_path(&path, slot, len), cell.hashes),
+            };
         };
         let below = cell.branch.saturating_sub(rest);
         let last = node(below, Skip::of_path(&path, below, rest), cell.hashes);

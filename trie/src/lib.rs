@@ -12,13 +12,14 @@
 //! # In memory
 //!
 //! Keys are parted by their first trits into partitions, each with arenas of its own: cells of 128
-//! bytes for inner nodes and of 64 for leaves, named by 32-bit numbers. A batch is sorted once and goes through each
-//! partition level by level: down, with the cells of the next level prefetched, and up, with each
-//! level hashed many nodes at a time; partitions are spread over threads. See `update.rs`.
+//! bytes for inner nodes and of 64 for leaves, named by 32-bit numbers. A batch is sorted once and
+//! goes through each partition level by level: down, with the cells of the next level prefetched,
+//! and up, with each level hashed many nodes at a time; partitions are spread over threads. See
+//! `update.rs`.
 //!
-//! [`Trie::retain`] keeps the present state as a version; later updates keep what nodes were before they
-//! change them, in a log ([`Trie::prune`] gives it back). [`Trie::view`] reads a version while newer
-//! batches come and go.
+//! [`Trie::retain`] keeps the present state as a version; later updates keep what nodes were before
+//! they change them, in a log ([`Trie::prune`] gives it back). [`Trie::view`] reads a version while
+//! newer batches come and go.
 
 mod ascend;
 mod cell;

@@ -1,14 +1,16 @@
 //! One part of the key space: its cells, its root, and the versions it retains.
 //!
-//! A version is a root, and the moment at which it was retained. What cells were then is kept in a log before an
-//! update changes them ([`Partition::own_node`]; see `past.rs`), and the number of a cell that the current content no
-//! longer reaches is noted with the newest version, as long as that or an older one reaches it. Versions go oldest
-//! first, and with each its part of the log and its noted cells.
+//! A version is a root, and the moment at which it was retained. What cells were then is kept in a
+//! log before an update changes them ([`Partition::own_node`]; see `past.rs`), and the number of a
+//! cell that the current content no longer reaches is noted with the newest version, as long as
+//! that or an older one reaches it. Versions go oldest first, and with each its part of the log and
+//! its noted cells.
 
 #![allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
-    reason = "arithmetic kernel: turns are 0 to 2, depths at most 162, counters count cells in memory"
+    reason = "arithmetic kernel: turns are 0 to 2, depths at most 162, counters count cells in \
+              memory"
 )]
 
 mod read;
@@ -59,7 +61,8 @@ pub(crate) enum Apex {
 }
 
 impl PartitionRoot {
-    pub(crate) const EMPTY: Self = Self { at: Ref::NOTHING, hash: EMPTY_HASH, sum: 0, len: 0, apex: Apex::Empty };
+    pub(crate) const EMPTY: Self =
+        Self { at: Ref::NOTHING, hash: EMPTY_HASH, sum: 0, len: 0, apex: Apex::Empty };
 
     /// The hash it has in a slot at depth `slot`.
     pub(crate) fn hash_at(&self, slot: u8) -> Hash {
@@ -185,7 +188,8 @@ impl Partition {
     pub(crate) fn resident_bytes(&self) -> usize {
         let stale = |version: &Version| {
             let Version { last_nodes, last_leaves, last_long, .. } = version;
-            4 * (last_nodes.capacity() + last_leaves.capacity()) + size_of::<ValueRef>() * last_long.capacity()
+            4 * (last_nodes.capacity() + last_leaves.capacity())
+                + size_of::<ValueRef>() * last_long.capacity()
         };
         self.nodes.bytes()
             + self.leaves.bytes()
@@ -204,15 +208,16 @@ impl Partition {
         self.nodes.used() + self.versions.iter().map(|version| version.past_nodes).sum::<usize>()
     }
 
-    /// Makes sure that a node may be changed: what versions see of it is kept first. Returns its number, which is
-    /// another one where the log is full. Needs an open [`crate::stream::Stream`].
+    /// Makes sure that a node may be changed: what versions see of it is kept first. Returns its
+    /// number, which is another one where the log is full. Needs an open [`crate::stream::Stream`].
     #[inline]
     pub(crate) fn own_node(&mut self, number: u32) -> u32 {
         let node = *self.nodes.get(number);
         if self.newest.nodes.is_before(node.stamp) {
             return number;
         }
-        let newest = self.versions.back_mut().expect("without versions every stamp is after the newest");
+        let newest =
+            self.versions.back_mut().expect("without versions every stamp is after the newest");
         let Some((stamp, index)) = self.past_nodes.push(&mut self.nodes) else {
             newest.last_nodes.push(number);
             return self.new_node(node);
@@ -259,7 +264,8 @@ impl Partition {
         self.drop_long(long, changed);
     }
 
-    /// The current content no longer has the long value `long`; `changed` says that no version has it either.
+    /// The current content no longer has the long value `long`; `changed` says that no version has
+    /// it either.
     fn drop_long(&mut self, long: Option<ValueRef>, changed: bool) {
         let Some(long) = long else { return };
         match self.versions.back_mut() {
@@ -274,8 +280,8 @@ impl Partition {
         self.leaves.alloc(cell)
     }
 
-    /// Another value for a leaf; returns its number, which is another one where the log is full, and the old sum.
-    /// Needs an open [`crate::stream::Stream`].
+    /// Another value for a leaf; returns its number, which is another one where the log is full,
+    /// and the old sum. Needs an open [`crate::stream::Stream`].
     #[inline]
     pub(crate) fn set_leaf(&mut self, number: u32, value: &[u8], sum: u64) -> (u32, u64) {
         let old = *self.leaves.get(number);
@@ -287,7 +293,10 @@ impl Partition {
                 return (self.new_leaf(&key, value, sum), before);
             };
             crate::stream::write(self.leaves.get_mut(index), &old);
-            self.versions.back_mut().expect("without versions every stamp is after the newest").past_leaves += 1;
+            self.versions
+                .back_mut()
+                .expect("without versions every stamp is after the newest")
+                .past_leaves += 1;
             stamp = kept;
         }
         self.drop_long(old.long(), changed);
@@ -333,9 +342,14 @@ mod tests {
             trie.update(&[entry(1, 10 * epoch), entry(2, 2), ([3; 32], None)]).unwrap();
         }
         for epoch in 1..4 {
-            let whole = |(key, entry): (&[u8; 32], Entry<'_>)| entry.value == vec![key[0]; value_len];
+            let whole =
+                |(key, entry): (&[u8; 32], Entry<'_>)| entry.value == vec![key[0]; value_len];
             assert!(trie.view(epoch).unwrap().iter().all(whole));
-            assert_eq!(sums(trie, epoch), [if epoch == 1 { 1 } else { 10 * (epoch - 1) }, 2, 3], "epoch {epoch}");
+            assert_eq!(
+                sums(trie, epoch),
+                [if epoch == 1 { 1 } else { 10 * (epoch - 1) }, 2, 3],
+                "epoch {epoch}"
+            );
         }
         trie.prune(3);
         assert_eq!(sums(trie, 3), [20, 2, 3]);
@@ -360,7 +374,9 @@ mod tests {
     #[test]
     fn positions_become_smaller_under_versions_that_are_read() {
         let mut trie = trie_after((1 << 22) - 1);
-        let batch = |sum| -> Vec<_> { (0..=255).map(|byte| ([byte; 32], Some(Leaf { value: [byte], sum }))).collect() };
+        let batch = |sum| -> Vec<_> {
+            (0..=255).map(|byte| ([byte; 32], Some(Leaf { value: [byte], sum }))).collect()
+        };
         trie.update(&batch(0)).unwrap();
         let (mut smaller, mut last) = (0, trie.partitions[0].newest);
         for epoch in 1..12 {
@@ -371,7 +387,11 @@ mod tests {
             trie.update(&batch(epoch)).unwrap();
             trie.prune(epoch.saturating_sub(2));
             for retained in epoch.saturating_sub(2).max(1)..=epoch {
-                assert_eq!(sums(&trie, retained), [retained - 1; 256], "version {retained} at epoch {epoch}");
+                assert_eq!(
+                    sums(&trie, retained),
+                    [retained - 1; 256],
+                    "version {retained} at epoch {epoch}"
+                );
             }
         }
         assert_eq!(smaller, 1);

@@ -1,12 +1,13 @@
 //! A log of old cell contents, from which older versions are read.
 //!
-//! A cell keeps its number for as long as anything names it. What it was when a version was retained is put here before
-//! it changes, and the cell is stamped with the *position* of that record; the record has the stamp that the cell had.
-//! So the stamps of a cell lead back through its past, and where a version was retained at a [`Moment`], the first
-//! content with a stamp below is the one it sees.
+//! A cell keeps its number for as long as anything names it. What it was when a version was
+//! retained is put here before it changes, and the cell is stamped with the *position* of that
+//! record; the record has the stamp that the cell had. So the stamps of a cell lead back through
+//! its past, and where a version was retained at a [`Moment`], the first content with a stamp below
+//! is the one it sees.
 //!
-//! Changing a cell in its old memory costs less than writing its successor elsewhere: that memory was just
-//! read, and the log is written from front to back, which the processor foresees.
+//! Changing a cell in its old memory costs less than writing its successor elsewhere: that memory
+//! was just read, and the log is written from front to back, which the processor foresees.
 
 #![allow(
     clippy::indexing_slicing,
@@ -92,8 +93,8 @@ impl Default for Past {
 }
 
 impl Past {
-    /// Makes a position for what a cell is before it changes: its stamp and the number of the cell to put it in. `None` if
-    /// there are as many records as stamps can name.
+    /// Makes a position for what a cell is before it changes: its stamp and the number of the cell
+    /// to put it in. `None` if there are as many records as stamps can name.
     #[inline]
     pub(crate) fn push<T: Pod>(&mut self, cells: &mut Slab<T>) -> Option<(Stamp, u32)> {
         (self.next < self.end).then(|| {

@@ -3,9 +3,13 @@
 /// Bytes of a cache line.
 const LINE: usize = 64;
 
-/// Asks for the cache line of `cell` that begins `offset` bytes into it. Never faults, changes nothing but time.
+/// Asks for the cache line of `cell` that begins `offset` bytes into it. Never faults, changes
+/// nothing but time.
 #[inline]
-#[allow(unsafe_code, reason = "the intrinsic takes a raw pointer; a prefetch of any address is harmless")]
+#[allow(
+    unsafe_code,
+    reason = "the intrinsic takes a raw pointer; a prefetch of any address is harmless"
+)]
 fn prefetch_line<T>(cell: &T, offset: usize) {
     #[cfg(target_arch = "x86_64")]
     {

@@ -8,11 +8,12 @@ pub const PARTITION_TRITS_MAX: u8 = 6;
 /// Layout of a [`crate::Trie`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// Depth of the root slot, in trits from the network's root: 0 to [`ROOT_DEPTH_MAX`]. All keys share so many trits.
-    /// This one is part of the format.
+    /// Depth of the root slot, in trits from the network's root: 0 to [`ROOT_DEPTH_MAX`]. All keys
+    /// share so many trits. This one is part of the format.
     pub root_depth: u8,
-    /// The trie is kept in `3^partition_trits` partitions, at most [`PARTITION_TRITS_MAX`] trits: the unit of
-    /// parallel work. A trie so deep that a partition would start below trit 40 has one.
+    /// The trie is kept in `3^partition_trits` partitions, at most [`PARTITION_TRITS_MAX`] trits:
+    /// the unit of parallel work. A trie so deep that a partition would start below trit 40 has
+    /// one.
     pub partition_trits: u8,
     /// Whether batches are spread over threads.
     pub parallel: Parallel,
@@ -45,11 +46,18 @@ impl Settings {
 
     /// # Panics
     ///
-    /// If the root depth or the partitions are out of range. They are constants of a program, never input.
+    /// If the root depth or the partitions are out of range. They are constants of a program, never
+    /// input.
     pub(crate) fn checked(mut self) -> Self {
         let Self { root_depth, partition_trits, .. } = self;
-        assert!(root_depth <= ROOT_DEPTH_MAX, "root depth {root_depth} leaves no trit for keys to differ in");
-        assert!(partition_trits <= PARTITION_TRITS_MAX, "at most {PARTITION_TRITS_MAX} trits choose a partition");
+        assert!(
+            root_depth <= ROOT_DEPTH_MAX,
+            "root depth {root_depth} leaves no trit for keys to differ in"
+        );
+        assert!(
+            partition_trits <= PARTITION_TRITS_MAX,
+            "at most {PARTITION_TRITS_MAX} trits choose a partition"
+        );
         if root_depth.saturating_add(partition_trits) > LEADING_TRITS {
             self.partition_trits = 0;
         }

@@ -1,8 +1,9 @@
 //! Storage for cells of equal size, named by numbers.
 //!
-//! A trie has no allocation per node: cells stand in chunks of [`CHUNK_BYTES`]. With random keys every step down the trie is a cache
-//! miss, and with 4 KiB pages a TLB miss as well, so a chunk moves to a huge page if the settings allow it. It does so only when it is
-//! full, because a huge page takes all of its memory at once.
+//! A trie has no allocation per node: cells stand in chunks of [`CHUNK_BYTES`]. With random keys
+//! every step down the trie is a cache miss, and with 4 KiB pages a TLB miss as well, so a chunk
+//! moves to a huge page if the settings allow it. It does so only when it is full, because a huge
+//! page takes all of its memory at once.
 
 #![allow(
     clippy::indexing_slicing,
@@ -55,12 +56,19 @@ struct Mapped {
 
 impl Mapped {
     /// `None` if the system refuses the mapping; the caller takes ordinary memory then.
-    #[cfg_attr(not(target_os = "linux"), expect(unused_variables, reason = "only Linux takes the hint"))]
+    #[cfg_attr(
+        not(target_os = "linux"),
+        expect(unused_variables, reason = "only Linux takes the hint")
+    )]
     fn new(is_huge: bool) -> Option<Self> {
         let map = MmapOptions::new().len(2 * CHUNK_BYTES).map_anon().ok()?;
         // A hint: without huge pages in the kernel the memory is as good, only slower.
         #[cfg(target_os = "linux")]
-        let _hint = map.advise(if is_huge { memmap2::Advice::HugePage } else { memmap2::Advice::NoHugePage });
+        let _hint = map.advise(if is_huge {
+            memmap2::Advice::HugePage
+        } else {
+            memmap2::Advice::NoHugePage
+        });
         let start = map.as_ptr().align_offset(CHUNK_BYTES);
         (start <= CHUNK_BYTES).then_some(Self { map, start })
     }
@@ -71,7 +79,9 @@ impl<T: Pod> Chunk<T> {
     fn cells(&self) -> &[T] {
         match self {
             Self::Heap(cells) => cells,
-            Self::Mapped(mapped) => bytemuck::cast_slice(&mapped.map[mapped.start..mapped.start + CHUNK_BYTES]),
+            Self::Mapped(mapped) => {
+                bytemuck::cast_slice(&mapped.map[mapped.start..mapped.start + CHUNK_BYTES])
+            }
         }
     }
 
@@ -92,7 +102,14 @@ impl<T: Pod> Slab<T> {
 
     pub(crate) fn new(huge_pages: bool) -> Self {
         const { assert!(CHUNK_BYTES.is_multiple_of(RUN_CELLS * size_of::<T>())) };
-        Self { chunks: Vec::new(), len: 1, free: Vec::new(), runs: 0, free_runs: Vec::new(), huge_pages }
+        Self {
+            chunks: Vec::new(),
+            len: 1,
+            free: Vec::new(),
+            runs: 0,
+            free_runs: Vec::new(),
+            huge_pages,
+        }
     }
 
     #[inline]
@@ -112,7 +129,9 @@ impl<T: Pod> Slab<T> {
         match self.free.pop() {
             Some(number) => {
                 // Cells given back lie anywhere: have the next ones at hand when their turn comes.
-                if let Some(&soon) = self.free.len().checked_sub(FETCH_AHEAD).and_then(|ahead| self.free.get(ahead)) {
+                if let Some(&soon) =
+                    self.free.len().checked_sub(FETCH_AHEAD).and_then(|ahead| self.free.get(ahead))
+                {
                     self.prefetch(soon);
                 }
                 *self.get_mut(number) = cell;
@@ -125,10 +144,16 @@ impl<T: Pod> Slab<T> {
     fn push(&mut self, cell: T) -> u32 {
         let number = self.len;
         let index = number as usize;
-        assert!(index < CELLS_MAX, "a partition holds at most 2^31 cells of a kind; choose more partitions");
+        assert!(
+            index < CELLS_MAX,
+            "a partition holds at most 2^31 cells of a kind; choose more partitions"
+        );
         if index / Self::CHUNK_CELLS == self.chunks.len() {
-            let chunk =
-                if index < Self::CHUNK_CELLS { Chunk::Heap(vec![T::zeroed()]) } else { self.whole_chunk(false) };
+            let chunk = if index < Self::CHUNK_CELLS {
+                Chunk::Heap(vec![T::zeroed()])
+            } else {
+                self.whole_chunk(false)
+            };
             self.chunks.push(chunk);
         }
         let huge_pages = self.huge_pages;
@@ -136,7 +161,8 @@ impl<T: Pod> Slab<T> {
         match chunk {
             Chunk::Heap(cells) => {
                 if cells.len() == EARLY_CELLS {
-                    // Reserved at once, memory that is not touched costs nothing; grown by doubling, it would leave holes.
+                    // Reserved at once, memory that is not touched costs nothing; grown by
+                    // doubling, it would leave holes.
                     cells.reserve_exact(Self::CHUNK_CELLS - EARLY_CELLS);
                 }
                 cells.push(cell);
@@ -166,8 +192,8 @@ impl<T: Pod> Slab<T> {
         self.free.push(number);
     }
 
-    /// A run: [`RUN_CELLS`] cells one after the other, to be written and read with [`Self::get_mut`] and [`Self::get`].
-    /// Returns the number of the first.
+    /// A run: [`RUN_CELLS`] cells one after the other, to be written and read with
+    /// [`Self::get_mut`] and [`Self::get`]. Returns the number of the first.
     pub(crate) fn alloc_run(&mut self) -> u32 {
         self.runs += 1;
         if let Some(run) = self.free_runs.pop() {
@@ -215,7 +241,8 @@ impl<T: Pod> Slab<T> {
             Chunk::Heap(cells) => cells.capacity() * size_of::<T>(),
             Chunk::Mapped(_) => CHUNK_BYTES,
         };
-        self.chunks.iter().map(chunk).sum::<usize>() + (self.free.capacity() + self.free_runs.capacity()) * 4
+        self.chunks.iter().map(chunk).sum::<usize>()
+            + (self.free.capacity() + self.free_runs.capacity()) * 4
     }
 }
 
@@ -235,9 +262,11 @@ impl<T: Pod> Clone for Slab<T> {
                 Chunk::Mapped(_) => clone.whole_chunk(true),
             };
             match (&mut copy, chunk) {
-                // The mapping was refused. A chunk on the heap ends with its last cell, so that the next one is pushed.
+                // The mapping was refused. A chunk on the heap ends with its last cell, so that the
+                // next one is pushed.
                 (Chunk::Heap(cells), Chunk::Mapped(_)) => {
-                    let used = (self.len as usize - index * Self::CHUNK_CELLS).min(Self::CHUNK_CELLS);
+                    let used =
+                        (self.len as usize - index * Self::CHUNK_CELLS).min(Self::CHUNK_CELLS);
                     cells.extend_from_slice(&chunk.cells()[..used]);
                 }
                 (Chunk::Mapped(_), _) => copy.cells_mut().copy_from_slice(chunk.cells()),
@@ -266,7 +295,8 @@ mod tests {
     fn clones_grow_whatever_memory_they_get() {
         let chunk = Slab::<NodeCell>::CHUNK_CELLS as u64;
         for count in [chunk - 2, chunk - 1, chunk, 2 * chunk - 1, 2 * chunk, 2 * chunk + 5] {
-            for (huge_pages, later) in [(true, true), (true, false), (false, true), (false, false)] {
+            for (huge_pages, later) in [(true, true), (true, false), (false, true), (false, false)]
+            {
                 let mut slab = filled(huge_pages, count);
                 // As if the system had no more mappings to give, or had some again.
                 slab.huge_pages = later;
@@ -275,7 +305,11 @@ mod tests {
                     assert_eq!(u64::from(clone.alloc(NodeCell::new(0, 0, sum))), sum);
                 }
                 for sum in 1..=2 * count {
-                    assert_eq!(clone.get(sum as u32).sum, sum, "{count} cells, huge pages {huge_pages}, {later}");
+                    assert_eq!(
+                        clone.get(sum as u32).sum,
+                        sum,
+                        "{count} cells, huge pages {huge_pages}, {later}"
+                    );
                 }
                 assert_eq!((slab.used(), clone.used()), (count as usize, 2 * count as usize));
             }

@@ -1,7 +1,7 @@
 //! The few levels above the partitions, recomputed after every batch.
 //!
-//! A partition alone in its part of the key space stands higher up than its own slot: its topmost node is
-//! hashed for the slot it really has.
+//! A partition alone in its part of the key space stands higher up than its own slot: its topmost
+//! node is hashed for the slot it really has.
 
 #![allow(
     clippy::indexing_slicing,
@@ -19,7 +19,8 @@ use std::ops::Range;
 /// The root of a trie and what lies between it and the partitions.
 #[derive(Clone, Debug)]
 pub(crate) struct Top {
-    /// Inner nodes above the partitions; a leaf's [`Ref`] names a partition here. Number 0 is not used.
+    /// Inner nodes above the partitions; a leaf's [`Ref`] names a partition here. Number 0 is not
+    /// used.
     pub(crate) nodes: Vec<NodeCell>,
     pub(crate) parts: Vec<PartitionRoot>,
     /// What stands in the root slot.
@@ -42,7 +43,13 @@ impl Top {
     }
 
     /// What stands in the slot at depth `slot` for a range of partitions.
-    fn slot(&mut self, range: Range<usize>, slot: u8, root_depth: u8, trits: u8) -> (Ref, Hash, u64) {
+    fn slot(
+        &mut self,
+        range: Range<usize>,
+        slot: u8,
+        root_depth: u8,
+        trits: u8,
+    ) -> (Ref, Hash, u64) {
         let mut filled = range.filter(|&part| self.parts[part].len > 0);
         let Some(first) = filled.next() else { return (Ref::NOTHING, EMPTY_HASH, 0) };
         let Some(last) = filled.next_back() else {
@@ -52,7 +59,8 @@ impl Top {
         };
         // The first trit at which the outermost two part, as numbers of `trits` trits.
         let width = |level: u8| POWERS[usize::from(trits - level)] as usize;
-        let level = (1..=trits).find(|&level| first / width(level) != last / width(level)).unwrap_or(trits);
+        let level =
+            (1..=trits).find(|&level| first / width(level) != last / width(level)).unwrap_or(trits);
         let branch = root_depth + level - 1;
         let (start, width) = (first / width(level - 1) * width(level - 1), width(level));
         let mut cell = NodeCell::new(branch, self.parts[first].head(), 0);
@@ -61,10 +69,13 @@ impl Top {
             let (at, hash, sum) = self.slot(from..from + width, branch + 1, root_depth, trits);
             cell.children[turn] = at;
             cell.hashes[turn] = hash;
-            // Of a state that an update has checked this never wraps; one read from files may, and has another root then.
+            // Of a state that an update has checked this never wraps; one read from files may, and
+            // has another root then.
             cell.sum = cell.sum.wrapping_add(sum);
         }
-        let levels = Levels::new(&cell, slot, || unreachable!("prefixes above partitions have at most 40 trits"));
+        let levels = Levels::new(&cell, slot, || {
+            unreachable!("prefixes above partitions have at most 40 trits")
+        });
         let hash = crate::levels::hash(levels.top());
         self.nodes.push(cell);
         (Ref::node(self.nodes.len() as u32 - 1), hash, cell.sum)

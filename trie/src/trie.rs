@@ -3,7 +3,8 @@
 #![allow(
     clippy::arithmetic_side_effects,
     clippy::cast_possible_truncation,
-    reason = "arithmetic kernel: at most 3^6 partitions, batches of fewer than 2^32 items, sums in u128"
+    reason = "arithmetic kernel: at most 3^6 partitions, batches of fewer than 2^32 items, sums \
+              in u128"
 )]
 
 use crate::cell::{POWERS, common_head, span};
@@ -19,8 +20,8 @@ use smt_trie_proof::{Key, KeyPath, LEADING_TRITS, Proof, Root, VALUE_BYTES_MAX, 
 use std::collections::VecDeque;
 use std::ops::Range;
 
-/// Batches from this size on are worth the hand-over to other threads. The slices of a cut are smaller.
-/// Waking threads for each of them costs more than it saves.
+/// Batches from this size on are worth the hand-over to other threads. The slices of a cut are
+/// smaller. Waking threads for each of them costs more than it saves.
 const PARALLEL_FROM: usize = 4_096;
 /// From this size on, sorting is as well.
 const PARALLEL_SORT_FROM: usize = 50_000;
@@ -38,8 +39,8 @@ pub struct Stats {
 
 /// A ternary Merkle sum trie in memory.
 ///
-/// All of it, retained versions included, is read through `&self`, so any number of threads may read at once; an update
-/// needs it alone. Cloning copies every node.
+/// All of it, retained versions included, is read through `&self`, so any number of threads may
+/// read at once; an update needs it alone. Cloning copies every node.
 #[derive(Clone)]
 pub struct Trie {
     settings: Settings,
@@ -70,13 +71,15 @@ impl Default for Trie {
 }
 
 impl Trie {
-    /// An empty trie with default settings whose root slot is at `root_depth` trits from the network's root.
+    /// An empty trie with default settings whose root slot is at `root_depth` trits from the
+    /// network's root.
     ///
     /// All keys it will hold must share their first `root_depth` trits.
     ///
     /// # Panics
     ///
-    /// If `root_depth` is above [`crate::ROOT_DEPTH_MAX`]. It is a constant of the network, never input.
+    /// If `root_depth` is above [`crate::ROOT_DEPTH_MAX`]. It is a constant of the network, never
+    /// input.
     pub fn new(root_depth: u8) -> Self {
         Self::with_settings(Settings { root_depth, ..Settings::default() })
     }
@@ -88,13 +91,18 @@ impl Trie {
     /// If the settings are out of range. They are constants of a program, never input.
     pub fn with_settings(settings: Settings) -> Self {
         let settings = settings.checked();
-        let count = POWERS.get(usize::from(settings.partition_trits)).map_or(1, |&count| count as usize);
+        let count =
+            POWERS.get(usize::from(settings.partition_trits)).map_or(1, |&count| count as usize);
         let slot = settings.partition_slot();
         let partition = || Partition::new(slot, settings.huge_pages);
         Self {
             settings,
             partitions: std::iter::repeat_with(partition).take(count).collect(),
-            top: Top::new(vec![PartitionRoot::EMPTY; count], settings.root_depth, settings.partition_trits),
+            top: Top::new(
+                vec![PartitionRoot::EMPTY; count],
+                settings.root_depth,
+                settings.partition_trits,
+            ),
             versions: VecDeque::new(),
             scratch: Vec::new(),
             changes: Vec::new(),
@@ -183,7 +191,10 @@ impl Trie {
     ///
     /// A key named twice, a value too long, a key outside the root's prefix, or a total that does
     /// not fit u64; the trie is then as it was.
-    pub fn update<V: AsRef<[u8]> + Sync>(&mut self, batch: &[(Key, Option<Leaf<V>>)]) -> Result<Root, UpdateError> {
+    pub fn update<V: AsRef<[u8]> + Sync>(
+        &mut self,
+        batch: &[(Key, Option<Leaf<V>>)],
+    ) -> Result<Root, UpdateError> {
         let mut changes = std::mem::take(&mut self.changes);
         let checked = self.sort(batch, &mut changes).and_then(|()| self.check(batch, &changes));
         if checked.is_ok() && !changes.is_empty() {
@@ -241,7 +252,9 @@ impl Trie {
         for change in [first, last] {
             let key = batch.key(change.position);
             let got = match prefix.map(|root| &root.apex) {
-                Some(Apex::Leaf(leaf, _)) => KeyPath::new(&leaf.key).common_trits(&KeyPath::new(key)),
+                Some(Apex::Leaf(leaf, _)) => {
+                    KeyPath::new(&leaf.key).common_trits(&KeyPath::new(key))
+                }
                 Some(Apex::Node(_, Some(path))) => path.common_trits(&KeyPath::new(key)),
                 Some(Apex::Node(cell, None)) => common_head(cell.head, change.head),
                 _ => KeyPath::new(batch.key(first.position)).common_trits(&KeyPath::new(key)),
@@ -253,15 +266,19 @@ impl Trie {
         self.check_total(batch)
     }
 
-    /// The total after the batch fits u64; then so does every sum below the root. It is the total that
-    /// counts, not the way there: one leaf may give in a batch what another takes.
+    /// The total after the batch fits u64; then so does every sum below the root. It is the total
+    /// that counts, not the way there: one leaf may give in a batch what another takes.
     fn check_total<V>(&self, batch: &[(Key, Option<Leaf<V>>)]) -> Result<(), UpdateError> {
-        let new = |(_, leaf): &(Key, Option<Leaf<V>>)| leaf.as_ref().map_or(0, |leaf| u128::from(leaf.sum));
+        let new = |(_, leaf): &(Key, Option<Leaf<V>>)| {
+            leaf.as_ref().map_or(0, |leaf| u128::from(leaf.sum))
+        };
         let most = u128::from(self.root().sum) + batch.iter().map(new).sum::<u128>();
         if u64::try_from(most).is_ok() {
             return Ok(());
         }
-        let old = |(key, _): &(Key, Option<Leaf<V>>)| self.get(key).map_or(0, |entry| u128::from(entry.sum));
+        let old = |(key, _): &(Key, Option<Leaf<V>>)| {
+            self.get(key).map_or(0, |entry| u128::from(entry.sum))
+        };
         let total = most - batch.iter().map(old).sum::<u128>();
         match u64::try_from(total) {
             Ok(_) => Ok(()),
@@ -273,7 +290,8 @@ impl Trie {
         let parallel = self.is_parallel(changes.len(), PARALLEL_FROM);
         let mut rest = changes;
         let mut work = Vec::with_capacity(self.partitions.len());
-        let bounds: Vec<Range<u64>> = self.bounds(rest.first().map_or(0, |change| change.head)).collect();
+        let bounds: Vec<Range<u64>> =
+            self.bounds(rest.first().map_or(0, |change| change.head)).collect();
         for (partition, bounds) in self.partitions.iter_mut().zip(bounds) {
             let here = rest.partition_point(|change| change.head < bounds.end);
             let (part, later) = rest.split_at_mut(here);
@@ -283,11 +301,14 @@ impl Trie {
             }
         }
         if parallel {
-            // Two jobs a thread, to even out what partitions differ by; each keeps its memory from batch to batch.
+            // Two jobs a thread, to even out what partitions differ by; each keeps its memory from
+            // batch to batch.
             let jobs = 2 * rayon::current_num_threads();
             let share = work.len().div_ceil(jobs).max(1);
             self.scratch.resize_with(self.scratch.len().max(jobs), Scratch::default);
-            work.par_chunks_mut(share).zip(&mut self.scratch).for_each(|(work, scratch)| run(work, batch, scratch));
+            work.par_chunks_mut(share)
+                .zip(&mut self.scratch)
+                .for_each(|(work, scratch)| run(work, batch, scratch));
         } else {
             self.scratch.resize_with(self.scratch.len().max(1), Scratch::default);
             self.scratch.iter_mut().take(1).for_each(|scratch| run(&mut work, batch, scratch));
@@ -311,8 +332,8 @@ impl Trie {
         self.top = Top::new(parts, self.settings.root_depth, self.settings.partition_trits);
     }
 
-    /// The current content becomes the retained version `epoch`. Cost: about a kilobyte a partition now,
-    /// and a copy of what every node is that changes from here on, made when it first does.
+    /// The current content becomes the retained version `epoch`. Cost: about a kilobyte a partition
+    /// now, and a copy of what every node is that changes from here on, made when it first does.
     ///
     /// # Panics
     ///
@@ -352,7 +373,11 @@ impl Trie {
 }
 
 /// Applies to each partition the changes that go there.
-fn run<B: Batch + ?Sized>(work: &mut [(&mut Partition, &mut [Change])], batch: &B, scratch: &mut Scratch) {
+fn run<B: Batch + ?Sized>(
+    work: &mut [(&mut Partition, &mut [Change])],
+    batch: &B,
+    scratch: &mut Scratch,
+) {
     for (partition, part) in work {
         partition.apply(part, batch, scratch);
     }

@@ -1,14 +1,14 @@
 //! One batch applied to one partition, level by level.
 //!
 //! *Descent.* Level 0 is a partition's slot with all changes; an item of the next level is a child
-//! slot with the changes that go there. All structure is made on the way down: what a node was is kept where a
-//! version sees it, leaves are put and removed, a slot where keys part anew gets its node. Items of
-//! one level are independent, and the cells of the next one are prefetched while they are cut, so
-//! that the cache misses of a batch overlap.
+//! slot with the changes that go there. All structure is made on the way down: what a node was is
+//! kept where a version sees it, leaves are put and removed, a slot where keys part anew gets its
+//! node. Items of one level are independent, and the cells of the next one are prefetched while
+//! they are cut, so that the cache misses of a batch overlap.
 //!
-//! *Ascent.* From the deepest level up, nodes that lost children are taken away or give way to their
-//! only child, sums take up the changes from below, and nodes are hashed many at a time. (Fetching the next partition's
-//! cells meanwhile was tried and is slower.)
+//! *Ascent.* From the deepest level up, nodes that lost children are taken away or give way to
+//! their only child, sums take up the changes from below, and nodes are hashed many at a time.
+//! (Fetching the next partition's cells meanwhile was tried and is slower.)
 //!
 //! Each node above a change is touched once in each direction. Nothing here fails: what could be
 //! wrong with a batch is checked before.
@@ -17,7 +17,8 @@
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
     clippy::cast_possible_truncation,
-    reason = "arithmetic kernel: turns are 0 to 2, depths at most 162, and a batch has fewer than 2^32 items"
+    reason = "arithmetic kernel: turns are 0 to 2, depths at most 162, and a batch has fewer than \
+              2^32 items"
 )]
 
 use crate::cell::{Named, Ref};
@@ -28,10 +29,12 @@ use smt_trie_proof::{Block, Hash, Key};
 use std::cmp::Ordering;
 use std::ops::Range;
 
-/// Items that descend at a time, before what they hand down is fetched. Memory is asked for in bursts: the processor
-/// waits for the translation of each address, and only for what stands close together in the program at once.
+/// Items that descend at a time, before what they hand down is fetched. Memory is asked for in
+/// bursts: the processor waits for the translation of each address, and only for what stands close
+/// together in the program at once.
 const DESCEND_ITEMS: usize = 8;
-/// Items that ascend at a time: four groups of the hash kernel's lanes, whose inputs fit the first-level cache.
+/// Items that ascend at a time: four groups of the hash kernel's lanes, whose inputs fit the
+/// first-level cache.
 const ASCEND_ITEMS: usize = 64;
 
 /// The changes of a batch, by position.
@@ -109,7 +112,12 @@ pub(crate) struct Buffers {
 
 impl Partition {
     /// Applies `changes`, sorted by key; all keys belong here and none comes twice.
-    pub(crate) fn apply<B: Batch + ?Sized>(&mut self, changes: &mut [Change], batch: &B, scratch: &mut Scratch) {
+    pub(crate) fn apply<B: Batch + ?Sized>(
+        &mut self,
+        changes: &mut [Change],
+        batch: &B,
+        scratch: &mut Scratch,
+    ) {
         // The log is written past the caches; nothing below reads it.
         let _stream = Stream::open();
         let Scratch { levels, buffers } = scratch;

@@ -1,4 +1,5 @@
-//! Values that do not fit their leaf's cell. Those of up to 64 bytes, such as hashes, need no allocation of their own.
+//! Values that do not fit their leaf's cell. Those of up to 64 bytes, such as hashes, need no
+//! allocation of their own.
 
 #![allow(
     clippy::indexing_slicing,
@@ -43,7 +44,8 @@ impl Values {
                     return number;
                 }
                 self.boxed.push(value.into());
-                u32::try_from(self.boxed.len() - 1).expect("a partition holds fewer than 2^31 leaves")
+                u32::try_from(self.boxed.len() - 1)
+                    .expect("a partition holds fewer than 2^31 leaves")
             }
         }
     }
@@ -70,7 +72,8 @@ impl Values {
 
     #[cfg(test)]
     pub(crate) fn is_empty(&self) -> bool {
-        self.up_to_32.used() + self.up_to_64.used() + self.boxed_bytes == 0 && self.free_boxes.len() == self.boxed.len()
+        self.up_to_32.used() + self.up_to_64.used() + self.boxed_bytes == 0
+            && self.free_boxes.len() == self.boxed.len()
     }
 
     /// Bytes of memory held.

@@ -7,7 +7,9 @@ use crate::partition::Partition;
 use crate::past::Moments;
 use crate::settings::Settings;
 use crate::top::Top;
-use smt_trie_proof::{InnerNode, Key, KeyPath, LeafNode, Nodes, Proof, Root, SKIP_TRITS_MAX, Slot, leading_trits};
+use smt_trie_proof::{
+    InnerNode, Key, KeyPath, LeafNode, Nodes, Proof, Root, SKIP_TRITS_MAX, Slot, leading_trits,
+};
 
 /// A trie as it is now or was at a retained epoch. Reads see that state and no other.
 #[derive(Clone, Copy)]
@@ -59,7 +61,8 @@ impl<'a> View<'a> {
         self.iter_from(Key::default())
     }
 
-    /// The keys that are not less than `first`, in key order. Cost of finding the first: a walk down each partition before it.
+    /// The keys that are not less than `first`, in key order. Cost of finding the first: a walk
+    /// down each partition before it.
     pub fn iter_from(&self, first: Key) -> impl Iterator<Item = (&'a Key, Entry<'a>)> + use<'a> {
         let view = *self;
         let filled = self.top.parts.iter().enumerate().filter(|(_, root)| root.len > 0);
@@ -74,13 +77,18 @@ impl<'a> View<'a> {
         smt_trie_proof::prove(self, key)
     }
 
-    /// The way to `key` with the sums of all siblings, for [`verify_sums`](smt_trie_proof::verify_sums).
+    /// The way to `key` with the sums of all siblings, for
+    /// [`verify_sums`](smt_trie_proof::verify_sums).
     pub fn prove_sums(&self, key: &Key) -> Vec<u8> {
         smt_trie_proof::prove_sums(self, key)
     }
 
     /// The partition of a key that begins with `head`.
-    #[allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "1 to 3^6 partitions")]
+    #[allow(
+        clippy::arithmetic_side_effects,
+        clippy::cast_possible_truncation,
+        reason = "1 to 3^6 partitions"
+    )]
     fn partition_of_head(&self, head: u64) -> usize {
         if self.partitions.len() == 1 {
             return 0;
@@ -164,7 +172,9 @@ impl Nodes for View<'_> {
             Named::Node(number) => {
                 let Some((cell, partition)) = self.cell(at, number) else { return Slot::Empty };
                 Slot::Inner(match short_skip(cell, cell.branch.saturating_sub(at.slot)) {
-                    Some(skip) => InnerNode { slot: at.slot, skip, sum: cell.sum, children: cell.hashes },
+                    Some(skip) => {
+                        InnerNode { slot: at.slot, skip, sum: cell.sum, children: cell.hashes }
+                    }
                     None => {
                         let levels = Levels::new(cell, at.slot, || path(at, cell, partition));
                         if at.lower { levels.last } else { *levels.top() }

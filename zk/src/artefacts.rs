@@ -1,4 +1,5 @@
-//! The files of a compiled circuit and its keys. The keys may be in another folder, because an installed circuit is read-only.
+//! The files of a compiled circuit and its keys. The keys may be in another folder, because an
+//! installed circuit is read-only.
 //!
 //! | file | what | made by |
 //! | --- | --- | --- |
@@ -8,8 +9,8 @@
 //! | `NAME-VK.key`, `NAME-VK.vk` | a network's own key, and the verifying key in it (296 bytes); VK: the first digits of its hash | `smt-node zk import` or `zk setup` |
 //! | `NAME-CONSTRAINTS.key` | the development key: ark-groth16's uncompressed bytes, then their BLAKE3; CONSTRAINTS: the first digits of the constraints' hash | the first prover |
 //!
-//! Neither the witness program nor the key need be trusted. Each witness is checked against all constraints, and a proof under another key does
-//! not verify.
+//! Neither the witness program nor the key need be trusted. Each witness is checked against all
+//! constraints, and a proof under another key does not verify.
 
 use crate::prover::{ProveError, Prover, compressed, fits};
 use crate::r1cs::R1cs;
@@ -94,23 +95,33 @@ pub fn is_there(folder: &Path, name: &str) -> bool {
 }
 
 fn read(file: &Path) -> Result<Vec<u8>, ArtefactError> {
-    fs::read(file).map_err(|source| ArtefactError::File { operation: "reading", file: file.to_owned(), source })
+    fs::read(file).map_err(|source| ArtefactError::File {
+        operation: "reading",
+        file: file.to_owned(),
+        source,
+    })
 }
 
 fn unpack(file: &Path) -> Result<Vec<u8>, ArtefactError> {
     let mut bytes = Vec::new();
-    brotli_decompressor::BrotliDecompress(&mut read(file)?.as_slice(), &mut bytes)
-        .map_err(|source| ArtefactError::File { operation: "unpacking", file: file.to_owned(), source })?;
+    brotli_decompressor::BrotliDecompress(&mut read(file)?.as_slice(), &mut bytes).map_err(
+        |source| ArtefactError::File { operation: "unpacking", file: file.to_owned(), source },
+    )?;
     Ok(bytes)
 }
 
-/// The file of a development key. Its name has the circuit's hash, since a key of other constraints may have the same length.
+/// The file of a development key. Its name has the circuit's hash, since a key of other constraints
+/// may have the same length.
 fn of_constraints(folder: &Path, name: &str) -> PathBuf {
     let constraints = hash_of(name).and_then(|hash| hash.get(..8)).unwrap_or_default();
     folder.join(format!("{name}-{constraints}.key"))
 }
 
-fn make_key(file: &Path, r1cs: &R1cs, progress: &mut dyn FnMut(Progress)) -> Result<ProvingKey<Bn254>, ArtefactError> {
+fn make_key(
+    file: &Path,
+    r1cs: &R1cs,
+    progress: &mut dyn FnMut(Progress),
+) -> Result<ProvingKey<Bn254>, ArtefactError> {
     let key = setup::key(r1cs, &INSECURE_SEED, &mut |done| progress(Progress::MakingKey(done)))
         .map_err(ProveError::Groth16)?;
     if let Err(error) = write_key(file, &key) {
@@ -119,7 +130,8 @@ fn make_key(file: &Path, r1cs: &R1cs, progress: &mut dyn FnMut(Progress)) -> Res
     Ok(key)
 }
 
-/// The development key of a circuit, made if the folder has none that is whole. `r1cs`: its constraints.
+/// The development key of a circuit, made if the folder has none that is whole. `r1cs`: its
+/// constraints.
 ///
 /// # Errors
 /// [`ArtefactError`].
@@ -147,16 +159,23 @@ fn of_network(folder: &Path, name: &str, vk_hash: &Field) -> PathBuf {
     folder.join(format!("{name}-{}", hex(vk_hash.as_bytes().get(..4).unwrap_or_default())))
 }
 
-/// Keeps a network's own key for provers of this circuit, and its verifying key for a genesis; names the latter's file.
+/// Keeps a network's own key for provers of this circuit, and its verifying key for a genesis;
+/// names the latter's file.
 ///
 /// # Errors
 /// [`ArtefactError::File`].
-pub fn keep(folder: &Path, name: &str, key: &ProvingKey<Bn254>, vk_hash: &Field) -> Result<PathBuf, ArtefactError> {
+pub fn keep(
+    folder: &Path,
+    name: &str,
+    key: &ProvingKey<Bn254>,
+    vk_hash: &Field,
+) -> Result<PathBuf, ArtefactError> {
     let failed = |file: &Path| {
         let file = file.to_owned();
         move |source| ArtefactError::File { operation: "writing", file, source }
     };
-    let [proving, verifying] = ["key", "vk"].map(|kind| of_network(folder, name, vk_hash).with_extension(kind));
+    let [proving, verifying] =
+        ["key", "vk"].map(|kind| of_network(folder, name, vk_hash).with_extension(kind));
     write_key(&proving, key).map_err(failed(&proving))?;
     fs::write(&verifying, compressed(&key.vk)).map_err(failed(&verifying))?;
     Ok(verifying)
@@ -197,8 +216,9 @@ fn check_hash(bytes: &[u8], file: PathBuf, name: &str) -> Result<(), ArtefactErr
     Ok(())
 }
 
-/// Opens a circuit's prover, with the network's own key that has this hash or else the development key, which is made if the
-/// folder `keys` has none that is whole. Memory and cost: as of [`Prover`], and for the key some 50 µs a constraint.
+/// Opens a circuit's prover, with the network's own key that has this hash or else the development
+/// key, which is made if the folder `keys` has none that is whole. Memory and cost: as of
+/// [`Prover`], and for the key some 50 µs a constraint.
 ///
 /// # Errors
 /// [`ArtefactError`].
@@ -225,7 +245,8 @@ pub fn open(
     Ok(Prover::new(r1cs, program, key)?)
 }
 
-/// Reads a key; `None` if it is missing or damaged. The hash replaces a check of all points, which would take minutes.
+/// Reads a key; `None` if it is missing or damaged. The hash replaces a check of all points, which
+/// would take minutes.
 #[must_use]
 pub fn read_key(file: &Path) -> Option<ProvingKey<Bn254>> {
     // Two passes, so that the file need not be in memory beside the key and the constraints.
@@ -238,7 +259,8 @@ pub fn read_key(file: &Path) -> Option<ProvingKey<Bn254>> {
         return None;
     }
     file.rewind().ok()?;
-    ProvingKey::deserialize_with_mode(BufReader::new(file.take(length)), Compress::No, Validate::No).ok()
+    ProvingKey::deserialize_with_mode(BufReader::new(file.take(length)), Compress::No, Validate::No)
+        .ok()
 }
 
 /// Writes to another name first, so that a killed prover leaves no incomplete key.
@@ -249,15 +271,19 @@ fn write_key(file: &Path, key: &ProvingKey<Bn254>) -> io::Result<()> {
     bytes.extend(hash.as_bytes());
     let part = file.with_extension("part");
     file.parent().map_or(Ok(()), fs::create_dir_all)?;
-    // Provers share the folder, and must not truncate or rename each other's part. Some file systems have no locks.
+    // Provers share the folder, and must not truncate or rename each other's part. Some file
+    // systems have no locks.
     let _turn = File::open(file.with_file_name(".")).inspect(|folder| drop(folder.lock()));
     let mut out = File::create(&part)?;
     // A part must not keep a full disk full.
-    out.write_all(&bytes).and_then(|()| out.sync_all()).inspect_err(|_| drop(fs::remove_file(&part)))?;
+    out.write_all(&bytes)
+        .and_then(|()| out.sync_all())
+        .inspect_err(|_| drop(fs::remove_file(&part)))?;
     fs::rename(part, file)
 }
 
-/// Like `rayon::join`, but also if the pool has one thread, as on two cores. For a few seconds of reading, which the first proof waits for.
+/// Like `rayon::join`, but also if the pool has one thread, as on two cores. For a few seconds of
+/// reading, which the first proof waits for.
 fn side_by_side<A: Send, B>(one: impl FnOnce() -> A + Send, other: impl FnOnce() -> B) -> (A, B) {
     std::thread::scope(|scope| {
         let (one, other) = (scope.spawn(one), other());
@@ -285,7 +311,9 @@ mod tests {
         let whole = fs::read(&file).unwrap();
         let mut flipped = whole.clone();
         *flipped.first_mut().unwrap() ^= 1;
-        for damaged in [flipped, whole.split_last().unwrap().1.to_vec(), whole.repeat(2), Vec::new()] {
+        for damaged in
+            [flipped, whole.split_last().unwrap().1.to_vec(), whole.repeat(2), Vec::new()]
+        {
             fs::write(&file, damaged).unwrap();
             assert!(read_key(&file).is_none());
         }

@@ -1,11 +1,14 @@
-//! Polynomials between their coefficients and their values, in the two indices that a quotient takes them.
+//! Polynomials between their coefficients and their values, in the two indices that a quotient
+//! takes them.
 //!
-//! The *domain* is the group of n-th roots of 1, n a power of two; its *odd coset* has the n-th roots of -1. Both follow from
-//! dividing: a polynomial modulo X^2m - s^2 gives its remainders modulo X^m - s and X^m + s, down to single values. So one
-//! table of roots serves all steps of both, a block of a step takes one root, and values come in the order in which the
-//! remainders do: with the bits of their indices reversed.
+//! The *domain* is the group of n-th roots of 1, n a power of two; its *odd coset* has the n-th
+//! roots of -1. Both follow from dividing: a polynomial modulo X^2m - s^2 gives its remainders
+//! modulo X^m - s and X^m + s, down to single values. So one table of roots serves all steps of
+//! both, a block of a step takes one root, and values come in the order in which the remainders do:
+//! with the bits of their indices reversed.
 //!
-//! Source: Gentleman and Sande (1966); as remainders: Fiduccia, "Polynomial evaluation via the division algorithm" (1972).
+//! Source: Gentleman and Sande (1966); as remainders: Fiduccia, "Polynomial evaluation via the
+//! division algorithm" (1972).
 
 #![allow(clippy::arithmetic_side_effects, reason = "elements have no overflow")]
 
@@ -17,13 +20,15 @@ const PARALLEL_MIN: usize = 1 << 14;
 
 /// The roots for one n.
 pub(crate) struct Domain {
-    /// s for every block: of the domain at 0, then 2b and 2b + 1 below b; of the odd coset the same from 1.
+    /// s for every block: of the domain at 0, then 2b and 2b + 1 below b; of the odd coset the same
+    /// from 1.
     roots: Vec<Fr>,
     size_inverse: Fr,
 }
 
 impl Domain {
-    /// For polynomials of up to `count` coefficients; `None` for more than BN254 has roots for. Memory: 32 bytes a coefficient.
+    /// For polynomials of up to `count` coefficients; `None` for more than BN254 has roots for.
+    /// Memory: 32 bytes a coefficient.
     pub(crate) fn new(count: usize) -> Option<Domain> {
         let size = count.checked_next_power_of_two()?;
         // Of the odd coset; without it there is no table to make room for.
@@ -52,7 +57,8 @@ impl Domain {
         self.size_inverse
     }
 
-    /// Values on the domain, the bits of their indices reversed, become those on the odd coset, times n.
+    /// Values on the domain, the bits of their indices reversed, become those on the odd coset,
+    /// times n.
     pub(crate) fn to_odd_coset(&self, values: &mut [Fr]) {
         self.combine(values, 0);
         self.divide(values, 1);
@@ -123,7 +129,8 @@ mod tests {
         for size in [1usize, 2, 4, 8, 64, 1 << 15] {
             let domain = Domain::new(size).unwrap();
             assert_eq!(domain.size(), size);
-            let values: Vec<Fr> = (0..size as u64).map(|index| Fr::from(index * index + 3)).collect();
+            let values: Vec<Fr> =
+                (0..size as u64).map(|index| Fr::from(index * index + 3)).collect();
             let mut ours = values.clone();
             reverse_bits(&mut ours);
             domain.to_odd_coset(&mut ours);

@@ -5,8 +5,8 @@ use smt_types::header::HeaderSignature;
 use smt_types::hierarchy::GlobalPath;
 use smt_types::{Committee, JubPublicKey, JubSignature};
 
-/// Inputs of one template: name, then its elements with the last index running fastest, as circom's witness programs
-/// take them. Each name once.
+/// Inputs of one template: name, then its elements with the last index running fastest, as circom's
+/// witness programs take them. Each name once.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Inputs(pub Vec<(&'static str, Vec<Field>)>);
 
@@ -71,17 +71,23 @@ fn parts(signature: &JubSignature) -> Result<([Field; 2], Field), InputError> {
     Ok((point("R", r)?, Field::from_bytes(s).map_err(|_| InputError::Scalar)?))
 }
 
-/// `EdDSAPoseidon` with `enabled` = 1: there is a witness iff [`JubPublicKey::verify`] says yes (but for 60
-/// values of the challenge, see the template).
+/// `EdDSAPoseidon` with `enabled` = 1: there is a witness iff [`JubPublicKey::verify`] says yes
+/// (but for 60 values of the challenge, see the template).
 ///
 /// # Errors
 /// [`InputError::Point`], [`InputError::Scalar`]. The native check refuses all of these.
-pub fn signature(key: &JubPublicKey, message: &Field, signature: &JubSignature) -> Result<Inputs, InputError> {
+pub fn signature(
+    key: &JubPublicKey,
+    message: &Field,
+    signature: &JubSignature,
+) -> Result<Inputs, InputError> {
     let [ax, ay] = point("the key", *key.as_bytes())?;
     let ([rx, ry], s) = parts(signature)?;
     let mut inputs = Inputs::default();
     inputs.put_number("enabled", 1u8);
-    for (name, value) in [("ax", ax), ("ay", ay), ("rx", rx), ("ry", ry), ("s", s), ("message", *message)] {
+    for (name, value) in
+        [("ax", ax), ("ay", ay), ("rx", rx), ("ry", ry), ("s", s), ("message", *message)]
+    {
         inputs.put(name, vec![value]);
     }
     Ok(inputs)
@@ -106,11 +112,18 @@ pub fn committee(committee: &Committee) -> Result<Inputs, InputError> {
 }
 
 /// `pick`, `r` and `s` of the signatures given, in their order.
-pub(crate) fn signers(committee: &Committee, signatures: &[HeaderSignature]) -> Result<Inputs, InputError> {
+pub(crate) fn signers(
+    committee: &Committee,
+    signatures: &[HeaderSignature],
+) -> Result<Inputs, InputError> {
     let (mut pick, mut r, mut s) = (Vec::new(), Vec::new(), Vec::new());
     for signature in signatures {
         committee.keys(signature.replica).ok_or(InputError::Signer(signature.replica))?;
-        pick.extend(committee.indices().map(|position| Field::from_u64(u64::from(position == signature.replica))));
+        pick.extend(
+            committee
+                .indices()
+                .map(|position| Field::from_u64(u64::from(position == signature.replica))),
+        );
         let (point, scalar) = parts(&signature.jub)?;
         r.extend(point);
         s.push(scalar);
@@ -122,7 +135,11 @@ pub(crate) fn signers(committee: &Committee, signatures: &[HeaderSignature]) -> 
 ///
 /// # Errors
 /// [`InputError`] for points, scalars and signers that do not exist.
-pub fn quorum(committee: &Committee, message: &Field, signatures: &[HeaderSignature]) -> Result<Inputs, InputError> {
+pub fn quorum(
+    committee: &Committee,
+    message: &Field,
+    signatures: &[HeaderSignature],
+) -> Result<Inputs, InputError> {
     let mut inputs = Inputs::default();
     inputs.put_number("enabled", 1u8);
     inputs.put("message", vec![*message]);
@@ -131,8 +148,9 @@ pub fn quorum(committee: &Committee, message: &Field, signatures: &[HeaderSignat
     Ok(inputs)
 }
 
-/// Stands for the committee and the signatures of a header that is carried over. The circuit ignores them, but still needs points as keys
-/// and different signers. They are constant, so that they cost the prover nothing in its next proof.
+/// Stands for the committee and the signatures of a header that is carried over. The circuit
+/// ignores them, but still needs points as keys and different signers. They are constant, so that
+/// they cost the prover nothing in its next proof.
 pub(crate) fn no_signers(replicas: usize) -> Result<Inputs, InputError> {
     let key = point("a placeholder", *JubSecretKey::from_seed([0; 32]).public().as_bytes())?;
     let mut inputs = Inputs::default();
@@ -153,7 +171,8 @@ pub fn ternary_path(path: &GlobalPath, leaf: Field) -> Inputs {
     let mut trits = Vec::new();
     for _ in 0..path.siblings.len() {
         let trit = index % 3;
-        trits.extend([Field::from_u64(u64::from(trit == 1)), Field::from_u64(u64::from(trit == 2))]);
+        trits
+            .extend([Field::from_u64(u64::from(trit == 1)), Field::from_u64(u64::from(trit == 2))]);
         index /= 3;
     }
     Inputs(vec![("leaf", vec![leaf]), ("trit", trits), ("sibling", path.siblings.concat())])

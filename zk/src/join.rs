@@ -4,7 +4,8 @@
 //! 2. None of the three triangles has received more from another than that has sent.
 //! 3. The claim's origin and root are the nodes above theirs, and its sums are their sums.
 //!
-//! The circuit joins any three triangles, but only siblings in their order give an origin that a reader accepts.
+//! The circuit joins any three triangles, but only siblings in their order give an origin that a
+//! reader accepts.
 
 use crate::inputs::Inputs;
 use crate::keys::Keys;
@@ -28,7 +29,8 @@ impl Join {
     /// [`StatementError::Siblings`] if they make none.
     pub fn triangle(&self) -> Result<ShardAddress, StatementError> {
         let children = self.children.each_ref().map(|child| Some(child.triangle));
-        let is_parent = |parent: &ShardAddress| [0, 1, 2].map(|trit| parent.child(trit)) == children;
+        let is_parent =
+            |parent: &ShardAddress| [0, 1, 2].map(|trit| parent.child(trit)) == children;
         self.children[0].triangle.parent().filter(is_parent).ok_or(StatementError::Siblings)
     }
 
@@ -56,14 +58,18 @@ impl Join {
         Ok(Statement { triangle: self.triangle()?, claim, inputs })
     }
 
-    /// The inputs of `JoinBody`: all but the hints for the three proofs. Nothing is checked, so they may have no witness.
+    /// The inputs of `JoinBody`: all but the hints for the three proofs. Nothing is checked, so
+    /// they may have no witness.
     #[must_use]
     pub fn body(&self, keys: &Keys) -> Inputs {
         let claims = self.children.each_ref().map(|child| &child.claim);
         let mut inputs = Inputs::default();
         inputs.put("keys", keys.hashes());
         inputs.put_number("ofSteps", keys.tiling().is_step(self.children[0].triangle));
-        inputs.put_number("oldest", claims.iter().map(|claim| claim.oldest_us).min().unwrap_or_default());
+        inputs.put_number(
+            "oldest",
+            claims.iter().map(|claim| claim.oldest_us).min().unwrap_or_default(),
+        );
         for claim in claims {
             inputs.put("origin", [claim.origin]);
             inputs.put("root", [claim.root]);

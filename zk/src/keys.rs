@@ -38,7 +38,8 @@ impl Key {
 }
 
 impl Keys {
-    /// Reads compressed keys. A network that one `Step` covers needs no key for `Join`. Cost: a [`recursion::vk_hash`] for each.
+    /// Reads compressed keys. A network that one `Step` covers needs no key for `Join`. Cost: a
+    /// [`recursion::vk_hash`] for each.
     ///
     /// # Errors
     /// [`KeyError`].
@@ -85,7 +86,8 @@ impl Keys {
         self.of(triangle).map(|key| &key.points)
     }
 
-    /// Whether a proof is valid, and about the triangle whose root at genesis was `origin`. Cost: some 3 ms.
+    /// Whether a proof is valid, and about the triangle whose root at genesis was `origin`. Cost:
+    /// some 3 ms.
     ///
     /// A valid proof may still show that money was made: see [`Claim::conserves`].
     #[must_use]
@@ -109,7 +111,9 @@ impl Keys {
         let key = self.key(triangle).ok_or(StatementError::Triangle(triangle))?;
         let read = |proof: &TriangleProof| {
             let points = Proof::deserialize_compressed(proof.proof.as_slice());
-            points.map(|points| (points, self.public_input(&proof.claim))).map_err(|_| StatementError::Proof(triangle))
+            points
+                .map(|points| (points, self.public_input(&proof.claim)))
+                .map_err(|_| StatementError::Proof(triangle))
         };
         recursion::hints(key, proof.map(read).transpose()?).ok_or(StatementError::Proof(triangle))
     }

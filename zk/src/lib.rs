@@ -14,7 +14,8 @@
 //!
 //! What a proof says is in [`smt_types::claim`].
 //!
-//! `tests/` compares `circuits/vectors` with this code, and `scripts/test constraints` compares the compiled circuits with those files.
+//! `tests/` compares `circuits/vectors` with this code, and `scripts/test constraints` compares the
+//! compiled circuits with those files.
 
 pub mod artefacts;
 pub mod ceremony;

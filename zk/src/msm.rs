@@ -1,15 +1,18 @@
-//! Multi-scalar multiplication, Σ sᵢ Pᵢ, of a key's points by a witness: Pippenger's method, tuned for witnesses.
+//! Multi-scalar multiplication, Σ sᵢ Pᵢ, of a key's points by a witness: Pippenger's method, tuned
+//! for witnesses.
 //!
 //! - Most scalars are bits. Those that are 1 or -1 have no digits; their points are added up.
 //! - The same witness multiplies several rows of points: its digits are taken once.
-//! - Buckets are kept in affine coordinates. An addition then takes an inversion, but a batch of additions shares one, and 6
-//!   products of coordinates are left instead of 10. A batch cannot add to one bucket twice: what finds its bucket in the
-//!   batch already goes to a second bucket beside it, whose coordinates need no inversion. So does what the formula does not
-//!   cover: a point with the bucket's own abscissa.
+//! - Buckets are kept in affine coordinates. An addition then takes an inversion, but a batch of
+//!   additions shares one, and 6 products of coordinates are left instead of 10. A batch cannot add
+//!   to one bucket twice: what finds its bucket in the batch already goes to a second bucket beside
+//!   it, whose coordinates need no inversion. So does what the formula does not cover: a point with
+//!   the bucket's own abscissa.
 //!
 //! [`FixedBase`] makes the points of a key with the same digits and batches.
 //!
-//! Source: Pippenger, "On the evaluation of powers and related problems" (1976); affine batches as in gnark-crypto's.
+//! Source: Pippenger, "On the evaluation of powers and related problems" (1976); affine batches as
+//! in gnark-crypto's.
 
 #![allow(
     clippy::arithmetic_side_effects,
@@ -20,12 +23,15 @@
 use ark_bn254::Fr;
 use ark_ec::short_weierstrass::{Affine, Bucket, Projective, SWCurveConfig};
 use ark_ec::{AffineRepr as _, CurveGroup as _};
-use ark_ff::{AdditiveGroup as _, BigInt, Field as _, PrimeField as _, Zero as _, serial_batch_inversion_and_mul};
+use ark_ff::{
+    AdditiveGroup as _, BigInt, Field as _, PrimeField as _, Zero as _,
+    serial_batch_inversion_and_mul,
+};
 use rayon::prelude::*;
 use std::iter::successors;
 
-/// Bits that digits have to cover: a scalar or its negative is below half the modulus, which leaves the highest digit without a
-/// carry.
+/// Bits that digits have to cover: a scalar or its negative is below half the modulus, which leaves
+/// the highest digit without a carry.
 const BITS: u32 = 254;
 /// Digits of more bits do not fit 16 with their sign.
 const WIDTH_MAX: u32 = 15;
@@ -68,7 +74,10 @@ impl Scalars {
     /// Of at most 2^32 scalars.
     pub(crate) fn new(scalars: &[Fr]) -> Scalars {
         let plain = [Fr::ZERO, Fr::ONE, -Fr::ONE];
-        Scalars::with_width(scalars, width_for(scalars.iter().filter(|scalar| !plain.contains(scalar)).count()))
+        Scalars::with_width(
+            scalars,
+            width_for(scalars.iter().filter(|scalar| !plain.contains(scalar)).count()),
+        )
     }
 
     fn with_width(scalars: &[Fr], width: u32) -> Scalars {
@@ -102,9 +111,13 @@ impl Scalars {
         Scalars { ones, minus_ones, others, digits, width }
     }
 
-    /// The sum of these multiples of `points`, which belong to the scalars from index `first` on. Points without a scalar and
-    /// scalars without a point count for nothing.
-    pub(crate) fn sum<P: SWCurveConfig>(&self, points: &[Affine<P>], first: usize) -> Projective<P> {
+    /// The sum of these multiples of `points`, which belong to the scalars from index `first` on.
+    /// Points without a scalar and scalars without a point count for nothing.
+    pub(crate) fn sum<P: SWCurveConfig>(
+        &self,
+        points: &[Affine<P>],
+        first: usize,
+    ) -> Projective<P> {
         let at = |index: &u32| points.get((*index as usize).checked_sub(first)?);
         let plain = |indices: &[u32]| {
             let mut buckets = Buckets::new(PLAIN_BUCKETS);
@@ -116,7 +129,9 @@ impl Scalars {
         let window = |digits: &Vec<i16>| {
             let mut buckets = Buckets::new(1usize << (self.width - 1));
             for (index, digit) in self.others.iter().zip(digits) {
-                let Some(bucket) = usize::from(digit.unsigned_abs()).checked_sub(1) else { continue };
+                let Some(bucket) = usize::from(digit.unsigned_abs()).checked_sub(1) else {
+                    continue;
+                };
                 let Some(point) = at(index) else { continue };
                 buckets.add(bucket, if *digit < 0 { -*point } else { *point });
             }
@@ -126,8 +141,9 @@ impl Scalars {
             || plain(&self.ones) - plain(&self.minus_ones),
             || self.digits.par_iter().map(window).collect(),
         );
-        let shifted =
-            |sum: Projective<P>, window: &Projective<P>| (0..self.width).fold(sum, |sum, _| sum.double()) + window;
+        let shifted = |sum: Projective<P>, window: &Projective<P>| {
+            (0..self.width).fold(sum, |sum, _| sum.double()) + window
+        };
         windows.iter().rev().fold(Projective::zero(), shifted) + plain
     }
 }
@@ -144,24 +160,32 @@ impl<P: SWCurveConfig> FixedBase<P> {
     pub(crate) fn new(count: usize) -> FixedBase<P> {
         let width = width_for(count);
         let shifted = |unit: &Projective<P>| Some((0..width).fold(*unit, |unit, _| unit.double()));
-        let units: Vec<_> =
-            successors(Some(P::GENERATOR.into()), shifted).take(BITS.div_ceil(width) as usize).collect();
+        let units: Vec<_> = successors(Some(P::GENERATOR.into()), shifted)
+            .take(BITS.div_ceil(width) as usize)
+            .collect();
         let window = |unit: Affine<P>| {
             let multiples = successors(Some(unit.into_group()), |multiple| Some(*multiple + unit));
             Projective::normalize_batch(&multiples.take(1 << (width - 1)).collect::<Vec<_>>())
         };
-        FixedBase { windows: Projective::normalize_batch(&units).into_par_iter().map(window).collect(), width }
+        FixedBase {
+            windows: Projective::normalize_batch(&units).into_par_iter().map(window).collect(),
+            width,
+        }
     }
 
     /// The generator times each scalar.
     pub(crate) fn multiples(&self, scalars: &[Fr]) -> Vec<Affine<P>> {
-        scalars.par_chunks(PLAIN_BUCKETS).flat_map_iter(|part| self.multiples_on_one_thread(part)).collect()
+        scalars
+            .par_chunks(PLAIN_BUCKETS)
+            .flat_map_iter(|part| self.multiples_on_one_thread(part))
+            .collect()
     }
 
     /// Each scalar has a bucket of its own, which gets one point for each digit.
     fn multiples_on_one_thread(&self, scalars: &[Fr]) -> Vec<Affine<P>> {
         let mut buckets = Buckets::new(scalars.len());
-        let Scalars { ones, minus_ones, others, digits, .. } = Scalars::with_width(scalars, self.width);
+        let Scalars { ones, minus_ones, others, digits, .. } =
+            Scalars::with_width(scalars, self.width);
         ones.iter().for_each(|index| buckets.add(*index as usize, P::GENERATOR));
         minus_ones.iter().for_each(|index| buckets.add(*index as usize, -P::GENERATOR));
         for (window, digits) in self.windows.iter().zip(&digits) {
@@ -186,7 +210,8 @@ struct Buckets<P: SWCurveConfig> {
     busy: Vec<bool>,
     /// What could not wait for a batch.
     others: Vec<Bucket<P>>,
-    /// What is to be added, where, and the differences of abscissas that have to be inverted for it.
+    /// What is to be added, where, and the differences of abscissas that have to be inverted for
+    /// it.
     batch: Vec<(usize, Affine<P>)>,
     differences: Vec<P::BaseField>,
     batch_size: usize,
@@ -207,7 +232,8 @@ impl<P: SWCurveConfig> Buckets<P> {
     }
 
     fn add(&mut self, bucket: usize, point: Affine<P>) {
-        let indices = (self.sums.get_mut(bucket), self.busy.get_mut(bucket), self.others.get_mut(bucket));
+        let indices =
+            (self.sums.get_mut(bucket), self.busy.get_mut(bucket), self.others.get_mut(bucket));
         let (Some(sum), Some(busy), Some(other)) = indices else { return };
         if point.is_zero() {
             return;
@@ -231,7 +257,10 @@ impl<P: SWCurveConfig> Buckets<P> {
     fn finish_batch(&mut self) {
         serial_batch_inversion_and_mul(&mut self.differences, &P::BaseField::ONE);
         for ((bucket, point), inverse) in self.batch.drain(..).zip(self.differences.drain(..)) {
-            let (Some(sum), Some(busy)) = (self.sums.get_mut(bucket), self.busy.get_mut(bucket)) else { continue };
+            let (Some(sum), Some(busy)) = (self.sums.get_mut(bucket), self.busy.get_mut(bucket))
+            else {
+                continue;
+            };
             let slope = (point.y - sum.y) * inverse;
             let x = slope.square() - sum.x - point.x;
             sum.y = slope * (sum.x - x) - sum.y;
@@ -270,7 +299,8 @@ mod tests {
     use ark_bn254::{g1, g2};
     use ark_ff::UniformRand as _;
 
-    /// Scalars of every kind, several times each: bits, small ones, their negatives, borders of digits, whole ones.
+    /// Scalars of every kind, several times each: bits, small ones, their negatives, borders of
+    /// digits, whole ones.
     fn scalars(count: u64) -> Vec<Fr> {
         let mut random = Seeded::new(&[1; 32]);
         let half = Fr::from(-Fr::ONE.double().inverse().unwrap_or_default());
@@ -303,7 +333,8 @@ mod tests {
             });
         }
         let scalars = scalars(count);
-        let one_by_one: Projective<P> = points.iter().zip(&scalars).map(|(point, scalar)| *point * scalar).sum();
+        let one_by_one: Projective<P> =
+            points.iter().zip(&scalars).map(|(point, scalar)| *point * scalar).sum();
         let taken = Scalars::new(&scalars);
         assert_eq!(taken.sum(&points, 0), one_by_one, "{count}");
         // Without the first ones.
@@ -324,9 +355,14 @@ mod tests {
     #[test]
     fn a_table_gives_the_generators_multiples() {
         let scalars = scalars(60);
-        let one_by_one: Vec<_> = scalars.iter().map(|scalar| (g1::Config::GENERATOR * scalar).into_affine()).collect();
+        let one_by_one: Vec<_> =
+            scalars.iter().map(|scalar| (g1::Config::GENERATOR * scalar).into_affine()).collect();
         for count in [0, 100, 3000] {
-            assert_eq!(FixedBase::new(count).multiples(&scalars), one_by_one, "a table for {count}");
+            assert_eq!(
+                FixedBase::new(count).multiples(&scalars),
+                one_by_one,
+                "a table for {count}"
+            );
         }
     }
 

@@ -46,8 +46,8 @@ impl Origin {
         poseidon(&[network, high, low, self.global_root, supply, self.keys])
     }
 
-    /// The light client's file for the proof of the whole network. The proof is not verified. `None` for a smaller triangle, and for a claim
-    /// that no light client would accept.
+    /// The light client's file for the proof of the whole network. The proof is not verified.
+    /// `None` for a smaller triangle, and for a claim that no light client would accept.
     #[must_use]
     pub fn proof_file(&self, proof: &TriangleProof) -> Option<Vec<u8>> {
         let claim = &proof.claim;

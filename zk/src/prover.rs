@@ -2,10 +2,11 @@
 //!
 //! Two things differ from the paper's prover, and neither shows in a proof:
 //!
-//! - The sums over the signals are linear, so each proof adds only the *changes* since the last one. Padded shards, unchanged headers and
-//!   the verifying key then cost nothing.
-//! - A proof is made without secrets, which saves the sum for B in G1, and is randomised afterwards. That gives the same distribution.
-//!   Source: Baghery, Kohlweiss, Siim and Volkhov, "Another Look at Extraction and Randomization of Groth's zk-SNARK" (2020).
+//! - The sums over the signals are linear, so each proof adds only the *changes* since the last
+//!   one. Padded shards, unchanged headers and the verifying key then cost nothing.
+//! - A proof is made without secrets, which saves the sum for B in G1, and is randomised
+//!   afterwards. That gives the same distribution. Source: Baghery, Kohlweiss, Siim and Volkhov,
+//!   "Another Look at Extraction and Randomization of Groth's zk-SNARK" (2020).
 
 use crate::domain::{Domain, reverse_bits};
 use crate::msm::Scalars;
@@ -16,14 +17,17 @@ use crate::{Inputs, setup};
 use ark_bn254::{Bn254, Fr, G1Projective, G2Projective};
 use ark_ec::CurveGroup as _;
 use ark_ff::AdditiveGroup as _;
-use ark_groth16::{Groth16, PreparedVerifyingKey, Proof, ProvingKey, VerifyingKey, prepare_verifying_key};
+use ark_groth16::{
+    Groth16, PreparedVerifyingKey, Proof, ProvingKey, VerifyingKey, prepare_verifying_key,
+};
 use ark_relations::gr1cs::SynthesisError;
 use ark_serialize::{CanonicalDeserialize, CanonicalSerialize};
 use smt_types::crypto::Field;
 use std::mem;
 use std::sync::{Mutex, PoisonError};
 
-/// A circuit with its key, ready to prove. Memory: some 600 bytes a constraint, and 300 more while it proves.
+/// A circuit with its key, ready to prove. Memory: some 600 bytes a constraint, and 300 more while
+/// it proves.
 pub struct Prover {
     r1cs: R1cs,
     /// Computes witnesses from the constraints, if the circuit allows it.
@@ -59,11 +63,14 @@ pub enum ProveError {
     /// No witness.
     #[error("computing the witness")]
     Witness(#[from] WitnessError),
-    /// The witness does not satisfy the constraints: program and constraint system do not belong together.
+    /// The witness does not satisfy the constraints: program and constraint system do not belong
+    /// together.
     #[error("the witness violates constraint {0}")]
     Constraint(usize),
     /// A proving key of another constraint system.
-    #[error("the proving key is of another circuit: it has {got} points where there should be {want}")]
+    #[error(
+        "the proving key is of another circuit: it has {got} points where there should be {want}"
+    )]
     Key {
         /// The key's.
         got: usize,
@@ -99,9 +106,17 @@ pub fn compressed(value: &impl CanonicalSerialize) -> Vec<u8> {
 /// # Errors
 /// [`ProveError::Key`] if it has not.
 pub(crate) fn fits(key: &ProvingKey<Bn254>, r1cs: &R1cs) -> Result<(), ProveError> {
-    let domain = r1cs.constraints().saturating_add(r1cs.public).checked_next_power_of_two().unwrap_or(usize::MAX);
+    let domain = r1cs
+        .constraints()
+        .saturating_add(r1cs.public)
+        .checked_next_power_of_two()
+        .unwrap_or(usize::MAX);
     let private = r1cs.signals.saturating_sub(r1cs.public);
-    let points = [(key.a_query.len(), r1cs.signals), (key.l_query.len(), private), (key.h_query.len(), domain)];
+    let points = [
+        (key.a_query.len(), r1cs.signals),
+        (key.l_query.len(), private),
+        (key.h_query.len(), domain),
+    ];
     match points.into_iter().find(|(got, want)| got != want) {
         Some((got, want)) => Err(ProveError::Key { got, want }),
         None => Ok(()),
@@ -112,8 +127,13 @@ impl Prover {
     /// Of parts that belong together.
     ///
     /// # Errors
-    /// [`ProveError::Key`] for a key of another size. Whether it is this circuit's, the first proof shows.
-    pub fn new(r1cs: R1cs, program: WitnessProgram, key: ProvingKey<Bn254>) -> Result<Prover, ProveError> {
+    /// [`ProveError::Key`] for a key of another size. Whether it is this circuit's, the first proof
+    /// shows.
+    pub fn new(
+        r1cs: R1cs,
+        program: WitnessProgram,
+        key: ProvingKey<Bn254>,
+    ) -> Result<Prover, ProveError> {
         Ok(Prover { program: Some(program), ..Prover::without_program(r1cs, key)? })
     }
 
@@ -123,17 +143,30 @@ impl Prover {
     /// As [`Prover::new`].
     pub fn without_program(r1cs: R1cs, mut key: ProvingKey<Bn254>) -> Result<Prover, ProveError> {
         fits(&key, &r1cs)?;
-        let domain = Domain::new(key.h_query.len()).ok_or(SynthesisError::PolynomialDegreeTooLarge)?;
+        let domain =
+            Domain::new(key.h_query.len()).ok_or(SynthesisError::PolynomialDegreeTooLarge)?;
         reverse_bits(&mut key.h_query);
         key.b_g1_query = Vec::new();
-        Ok(Prover { solver: Solver::new(&r1cs), r1cs, program: None, key, domain, sums: Mutex::default() })
+        Ok(Prover {
+            solver: Solver::new(&r1cs),
+            r1cs,
+            program: None,
+            key,
+            domain,
+            sums: Mutex::default(),
+        })
     }
 
-    /// With a key from a fixed seed. **Insecure**: whoever knows the seed can prove anything. For development networks alone.
+    /// With a key from a fixed seed. **Insecure**: whoever knows the seed can prove anything. For
+    /// development networks alone.
     ///
     /// # Errors
     /// [`ProveError`] for artefacts that are none.
-    pub fn with_insecure_key(r1cs: &[u8], program: &[u8], seed: [u8; 32]) -> Result<Prover, ProveError> {
+    pub fn with_insecure_key(
+        r1cs: &[u8],
+        program: &[u8],
+        seed: [u8; 32],
+    ) -> Result<Prover, ProveError> {
         let r1cs = R1cs::read(r1cs)?;
         let key = setup::key(&r1cs, &seed, &mut |_| {})?;
         Prover::new(r1cs, WitnessProgram::read(program)?, key)
@@ -157,8 +190,8 @@ impl Prover {
         self.r1cs.constraints()
     }
 
-    /// A proof for these inputs, and the public values it is about: outputs, then public inputs. Two proofs of one
-    /// statement differ.
+    /// A proof for these inputs, and the public values it is about: outputs, then public inputs.
+    /// Two proofs of one statement differ.
     ///
     /// # Errors
     /// [`ProveError::Witness`] for a false statement.
@@ -181,12 +214,20 @@ impl Prover {
         let mut seed = [0; 32];
         getrandom::fill(&mut seed).map_err(ProveError::Random)?;
         let proof = self.proof(signals, values, done);
-        Ok((Groth16::<Bn254>::rerandomize_proof(&self.key.vk, &proof, &mut setup::Seeded::new(&seed)), public))
+        Ok((
+            Groth16::<Bn254>::rerandomize_proof(
+                &self.key.vk,
+                &proof,
+                &mut setup::Seeded::new(&seed),
+            ),
+            public,
+        ))
     }
 
     /// All signals, and the values of a, b and c in the constraints, which hold.
     fn witness(&self, inputs: &Inputs) -> Result<(Vec<Fr>, [Vec<Fr>; 3]), ProveError> {
-        let elements: Vec<Fr> = inputs.0.iter().flat_map(|(_, values)| values).map(Field::to_ark).collect();
+        let elements: Vec<Fr> =
+            inputs.0.iter().flat_map(|(_, values)| values).map(Field::to_ark).collect();
         let solved = self.solver.as_ref().and_then(|solver| solver.signals(&self.r1cs, &elements));
         if let Some(signals) = solved
             && let Ok(values) = self.r1cs.values(&signals)
@@ -194,14 +235,24 @@ impl Prover {
             return Ok((signals, values));
         }
         // It also says what is wrong with a false statement.
-        let signals = self.program.as_ref().ok_or(SynthesisError::Unsatisfiable)?.signals(inputs)?;
+        let signals =
+            self.program.as_ref().ok_or(SynthesisError::Unsatisfiable)?.signals(inputs)?;
         let values = self.r1cs.values(&signals).map_err(ProveError::Constraint)?;
         Ok((signals, values))
     }
 
-    /// The proof for these signals with the paper's r and s set to 0, so **it hides nothing yet**. `values`: of a, b and c in the constraints.
-    #[expect(clippy::arithmetic_side_effects, reason = "field elements and points have no overflow")]
-    fn proof(&self, signals: Vec<Fr>, values: [Vec<Fr>; 3], done: &mut dyn FnMut(&'static str)) -> Proof<Bn254> {
+    /// The proof for these signals with the paper's r and s set to 0, so **it hides nothing yet**.
+    /// `values`: of a, b and c in the constraints.
+    #[expect(
+        clippy::arithmetic_side_effects,
+        reason = "field elements and points have no overflow"
+    )]
+    fn proof(
+        &self,
+        signals: Vec<Fr>,
+        values: [Vec<Fr>; 3],
+        done: &mut dyn FnMut(&'static str),
+    ) -> Proof<Bn254> {
         let key = &self.key;
         let quotient = self.quotient(&signals, values);
         done("quotient");
@@ -220,11 +271,16 @@ impl Prover {
         *kept() = Sums { signals, a, b, private };
         let c = private + Scalars::new(&quotient).sum(&key.h_query, 0);
         done("C");
-        Proof { a: (a + key.vk.alpha_g1).into_affine(), b: (b + key.vk.beta_g2).into_affine(), c: c.into_affine() }
+        Proof {
+            a: (a + key.vk.alpha_g1).into_affine(),
+            b: (b + key.vk.beta_g2).into_affine(),
+            c: c.into_affine(),
+        }
     }
 
-    /// The values of a b - c on the odd coset of the domain, as the polynomials that they are in the constraints. They are those of the
-    /// quotient times the domain's polynomial, which the key's points have in them.
+    /// The values of a b - c on the odd coset of the domain, as the polynomials that they are in
+    /// the constraints. They are those of the quotient times the domain's polynomial, which the
+    /// key's points have in them.
     #[expect(clippy::arithmetic_side_effects, reason = "field elements have no overflow")]
     fn quotient(&self, signals: &[Fr], mut values: [Vec<Fr>; 3]) -> Vec<Fr> {
         // A constraint more for each public signal, as in the key.
@@ -243,8 +299,9 @@ impl Prover {
 }
 
 impl Verifier {
-    /// Whether these 128 bytes are a proof about these public values. Points are checked to be in their groups, and values
-    /// to be as many as the key has: the library takes missing ones for 0 and leaves out what is too much.
+    /// Whether these 128 bytes are a proof about these public values. Points are checked to be in
+    /// their groups, and values to be as many as the key has: the library takes missing ones for 0
+    /// and leaves out what is too much.
     #[must_use]
     pub fn verify(&self, proof: &[u8], public: &[Field]) -> bool {
         let mut rest = proof;
@@ -269,20 +326,23 @@ mod tests {
         let program = include_bytes!("../../circuits/vectors/triangle-4.wasm");
         let prover = Prover::with_insecure_key(r1cs, program, [3; 32]).unwrap();
         let key = setup::key(&prover.r1cs, &[3; 32], &mut |_| {}).unwrap();
-        let forms = prover.r1cs.forms().map(|form| form.map(Iterator::collect).collect::<Vec<Vec<_>>>());
+        let forms =
+            prover.r1cs.forms().map(|form| form.map(Iterator::collect).collect::<Vec<Vec<_>>>());
         let values = |numbers: [u64; 6]| numbers.map(Field::from_u64).to_vec();
         for sent in [[3, 15, 0, 1, 8, 7], [15; 6], [4, 15, 0, 9, 8, 7]] {
-            let inputs = Inputs(vec![("sent", values(sent)), ("received", values([0, 8, 3, 7, 14, 1]))]);
+            let inputs =
+                Inputs(vec![("sent", values(sent)), ("received", values([0, 8, 3, 7, 14, 1]))]);
             let (signals, values) = prover.witness(&inputs).unwrap();
-            let theirs = Groth16::<Bn254, SnarkjsReduction>::create_proof_with_reduction_and_matrices(
-                &key,
-                Fr::ZERO,
-                Fr::ZERO,
-                &forms,
-                prover.r1cs.public,
-                prover.r1cs.constraints(),
-                &signals,
-            );
+            let theirs =
+                Groth16::<Bn254, SnarkjsReduction>::create_proof_with_reduction_and_matrices(
+                    &key,
+                    Fr::ZERO,
+                    Fr::ZERO,
+                    &forms,
+                    prover.r1cs.public,
+                    prover.r1cs.constraints(),
+                    &signals,
+                );
             assert_eq!(prover.proof(signals, values, &mut |_| {}), theirs.unwrap());
 
             let [(one, public), (other, _)] = [(); 2].map(|()| prover.prove(&inputs).unwrap());
@@ -292,7 +352,8 @@ mod tests {
 
         let mut short = prover.key.clone();
         short.h_query.pop();
-        let refused = Prover::new(prover.r1cs.clone(), WitnessProgram::read(program).unwrap(), short);
+        let refused =
+            Prover::new(prover.r1cs.clone(), WitnessProgram::read(program).unwrap(), short);
         assert!(matches!(refused, Err(ProveError::Key { got: 63, want: 64 })));
     }
 }

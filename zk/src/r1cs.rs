@@ -1,10 +1,10 @@
 //! Rank-1 constraint systems as circom writes them (`.r1cs`, version 1, over BN254).
 //!
-//! A file: "r1cs", version, number of sections; a section: type, length, content; numbers little endian. Section 1, the
-//! header: bytes of an element, modulus, then 32-bit counts of signals, outputs, public inputs, private inputs, a 64-bit
-//! count of labels, and a 32-bit count of constraints. Section 2, the constraints: three lists (count, then signal and factor) each.
-//! Signal 0 is 1; outputs and public inputs come next.
-//! Source: iden3's `r1csfile` specification.
+//! A file: "r1cs", version, number of sections; a section: type, length, content; numbers little
+//! endian. Section 1, the header: bytes of an element, modulus, then 32-bit counts of signals,
+//! outputs, public inputs, private inputs, a 64-bit count of labels, and a 32-bit count of
+//! constraints. Section 2, the constraints: three lists (count, then signal and factor) each.
+//! Signal 0 is 1; outputs and public inputs come next. Source: iden3's `r1csfile` specification.
 
 #![allow(clippy::arithmetic_side_effects, reason = "field elements have no overflow")]
 
@@ -37,7 +37,8 @@ pub(crate) struct Forms {
     ends: Vec<u32>,
 }
 
-/// The constraints of a circuit: ⟨a, w⟩ ⟨b, w⟩ = ⟨c, w⟩ for the signals w. Memory: 8 bytes a term, since factors repeat.
+/// The constraints of a circuit: ⟨a, w⟩ ⟨b, w⟩ = ⟨c, w⟩ for the signals w. Memory: 8 bytes a term,
+/// since factors repeat.
 #[derive(Clone, Debug)]
 pub struct R1cs {
     /// Signals, the one that is 1 included.
@@ -77,11 +78,13 @@ impl<'a> Rest<'a> {
     }
 
     fn count(&mut self) -> Result<usize, R1csError> {
-        usize::try_from(u32::from_le_bytes(self.array()?)).map_err(|_| R1csError("a count is too large"))
+        usize::try_from(u32::from_le_bytes(self.array()?))
+            .map_err(|_| R1csError("a count is too large"))
     }
 
     fn length(&mut self) -> Result<usize, R1csError> {
-        usize::try_from(u64::from_le_bytes(self.array()?)).map_err(|_| R1csError("a length is too large"))
+        usize::try_from(u64::from_le_bytes(self.array()?))
+            .map_err(|_| R1csError("a length is too large"))
     }
 }
 
@@ -108,10 +111,15 @@ impl Factors {
         if let Some(index) = self.indices.get(&bytes) {
             return Ok(*index);
         }
-        let index = u32::try_from(self.all.len()).map_err(|_| R1csError("it has too many factors"))?;
+        let index =
+            u32::try_from(self.all.len()).map_err(|_| R1csError("it has too many factors"))?;
         self.indices.insert(bytes, index);
         bytes.reverse();
-        self.all.push(Field::from_bytes(bytes).map_err(|_| R1csError("a factor is not below the modulus"))?.to_ark());
+        self.all.push(
+            Field::from_bytes(bytes)
+                .map_err(|_| R1csError("a factor is not below the modulus"))?
+                .to_ark(),
+        );
         Ok(index)
     }
 }
@@ -140,12 +148,14 @@ impl R1cs {
                 _ => {}
             }
         }
-        let (mut header, mut constraints) = header.zip(constraints).ok_or(R1csError("a section is missing"))?;
+        let (mut header, mut constraints) =
+            header.zip(constraints).ok_or(R1csError("a section is missing"))?;
         let modulus: Vec<u8> = Fr::MODULUS.0.iter().flat_map(|limb| limb.to_le_bytes()).collect();
         if header.count()? != 32 || header.take(32)? != modulus {
             return Err(R1csError("another field"));
         }
-        let (signals, outputs, inputs, private) = (header.count()?, header.count()?, header.count()?, header.count()?);
+        let (signals, outputs, inputs, private) =
+            (header.count()?, header.count()?, header.count()?, header.count()?);
         let _labels = header.length()?;
         let count = header.count()?;
         let public = 1usize.saturating_add(outputs).saturating_add(inputs);
@@ -156,7 +166,8 @@ impl R1cs {
         let mut factors = Factors::new();
         // Three counts a constraint: a header that promises more is not believed.
         let room = count.min(constraints.0.len() / 12);
-        let mut forms = [(); 3].map(|()| Forms { terms: Vec::new(), ends: Vec::with_capacity(room) });
+        let mut forms =
+            [(); 3].map(|()| Forms { terms: Vec::new(), ends: Vec::with_capacity(room) });
         for _ in 0..count {
             for form in &mut forms {
                 for _ in 0..constraints.count()? {
@@ -166,7 +177,10 @@ impl R1cs {
                     }
                     form.terms.push(Term { factor: factors.index(constraints.array()?)?, signal });
                 }
-                form.ends.push(u32::try_from(form.terms.len()).map_err(|_| R1csError("it has too many terms"))?);
+                form.ends.push(
+                    u32::try_from(form.terms.len())
+                        .map_err(|_| R1csError("it has too many terms"))?,
+                );
             }
         }
         let factors = factors.all;
@@ -188,14 +202,16 @@ impl R1cs {
 
     /// Factors and signals of a, b and c, constraint by constraint.
     pub(crate) fn forms(&self) -> [impl Iterator<Item = impl Iterator<Item = (Fr, usize)>>; 3] {
-        let term = |term: &Term| Some((*self.factors.get(term.factor as usize)?, term.signal as usize));
+        let term =
+            |term: &Term| Some((*self.factors.get(term.factor as usize)?, term.signal as usize));
         self.forms.each_ref().map(|forms| {
-            (0..forms.ends.len()).map(move |constraint| forms.constraint(constraint).iter().filter_map(term))
+            (0..forms.ends.len())
+                .map(move |constraint| forms.constraint(constraint).iter().filter_map(term))
         })
     }
 
-    /// The values of a, b and c in all constraints, or the first constraint that these signals violate. Fewer signals than there are violate the
-    /// first.
+    /// The values of a, b and c in all constraints, or the first constraint that these signals
+    /// violate. Fewer signals than there are violate the first.
     ///
     /// # Errors
     /// The constraint.
@@ -205,7 +221,9 @@ impl R1cs {
         }
         let [a, b, c] = self.forms.each_ref().map(|forms| {
             let constraints = (0..forms.ends.len()).into_par_iter().with_min_len(CONSTRAINTS_MIN);
-            constraints.map(|constraint| self.value(forms.constraint(constraint), signals)).collect::<Vec<_>>()
+            constraints
+                .map(|constraint| self.value(forms.constraint(constraint), signals))
+                .collect::<Vec<_>>()
         });
         match a.iter().zip(&b).zip(&c).position(|((a, b), c)| *a * b != *c) {
             Some(constraint) => Err(constraint),
@@ -225,7 +243,9 @@ impl R1cs {
             match *factor {
                 ONE => sum + signal,
                 MINUS_ONE => sum - signal,
-                factor => sum + signal * self.factors.get(factor as usize).copied().unwrap_or_default(),
+                factor => {
+                    sum + signal * self.factors.get(factor as usize).copied().unwrap_or_default()
+                }
             }
         })
     }
@@ -246,7 +266,8 @@ impl R1cs {
         [left, right, self.value(c, signals)]
     }
 
-    /// The first constraint that these signals violate; `None` if all hold. Fewer signals than there are violate the first.
+    /// The first constraint that these signals violate; `None` if all hold. Fewer signals than
+    /// there are violate the first.
     #[must_use]
     pub fn violated(&self, signals: &[Fr]) -> Option<usize> {
         self.values(signals).err()

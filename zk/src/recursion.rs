@@ -1,7 +1,8 @@
-//! Proofs inside proofs: the hash of a verifying key, and the hints with which a circuit verifies a proof under it.
+//! Proofs inside proofs: the hash of a verifying key, and the hints with which a circuit verifies a
+//! proof under it.
 //!
-//! A circuit cannot contain its own key. So it takes the key as a hint, and its claim commits to the key's hash. The reader compares that
-//! hash with the one in genesis, and checks one proof.
+//! A circuit cannot contain its own key. So it takes the key as a hint, and its claim commits to
+//! the key's hash. The reader compares that hash with the one in genesis, and checks one proof.
 
 use crate::verifier::{Shape, Verification, Word, key_hash};
 use ark_bn254::{Bn254, G2Affine};
@@ -33,9 +34,9 @@ pub enum KeyError {
     NoJoin,
 }
 
-/// The hash of a verifying key, as the circuits compute it: of the words that the circuit takes of the
-/// key, all of which follow from it. Its points are taken to be in their groups, as reading a key checks. Cost: some
-/// milliseconds.
+/// The hash of a verifying key, as the circuits compute it: of the words that the circuit takes of
+/// the key, all of which follow from it. Its points are taken to be in their groups, as reading a
+/// key checks. Cost: some milliseconds.
 ///
 /// # Errors
 /// [`KeyError`] for a key that no such circuit has, or that would let anybody forge.
@@ -66,8 +67,12 @@ fn words(key: &VerifyingKey<Bn254>) -> Result<Vec<Word>, KeyError> {
     Shape::whole().key(key).ok_or(KeyError::Identity("a point made of IC0 and IC1"))
 }
 
-/// The hints of the template `Proof`, for a proof with its public input or for none. `None` if the proof does not verify under the key.
-pub(crate) fn hints(key: &VerifyingKey<Bn254>, proof: Option<(Proof<Bn254>, Field)>) -> Option<Vec<Field>> {
+/// The hints of the template `Proof`, for a proof with its public input or for none. `None` if the
+/// proof does not verify under the key.
+pub(crate) fn hints(
+    key: &VerifyingKey<Bn254>,
+    proof: Option<(Proof<Bn254>, Field)>,
+) -> Option<Vec<Field>> {
     let (shape, words) = (Shape::whole(), words(key).ok()?);
     let verification = match proof {
         Some((proof, public)) => Verification::new(&shape, &words, &proof, public.to_ark()),

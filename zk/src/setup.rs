@@ -1,12 +1,14 @@
 //! Groth16's set-up for keys that one party makes: development keys, and those of [`crate::solo`].
 //!
-//! Makes the same keys as ark-groth16's generator from the same secrets; a test compares them. That generator first builds a constraint system
-//! of its own, which takes some 3 KB a constraint, and reports no progress.
+//! Makes the same keys as ark-groth16's generator from the same secrets; a test compares them. That
+//! generator first builds a constraint system of its own, which takes some 3 KB a constraint, and
+//! reports no progress.
 //!
-//! In the paper's words: t the secret point, u_i, v_i, w_i the polynomials of signal i, here `a`, `b`, `c` at t. gamma is 1 over
-//! the usual generators. The points for the quotient are snarkjs's, for its values on the odd coset of the domain, and not the
-//! paper's, for its coefficients: a transform less for each proof.
-//! Source: Groth, "On the Size of Pairing-based Non-interactive Arguments" (2016), section 3.2.
+//! In the paper's words: t the secret point, u_i, v_i, w_i the polynomials of signal i, here `a`,
+//! `b`, `c` at t. gamma is 1 over the usual generators. The points for the quotient are snarkjs's,
+//! for its values on the odd coset of the domain, and not the paper's, for its coefficients: a
+//! transform less for each proof. Source: Groth, "On the Size of Pairing-based Non-interactive
+//! Arguments" (2016), section 3.2.
 
 use crate::msm::FixedBase;
 use crate::r1cs::R1cs;
@@ -80,7 +82,9 @@ impl AtPoint {
             values
         });
         // A constraint more for each public signal, so that their polynomials are independent.
-        for (value, at) in a.iter_mut().take(r1cs.public).zip(lagrange.iter().skip(r1cs.constraints())) {
+        for (value, at) in
+            a.iter_mut().take(r1cs.public).zip(lagrange.iter().skip(r1cs.constraints()))
+        {
             *value += at;
         }
         AtPoint { a, b, c }
@@ -116,8 +120,9 @@ pub(crate) fn key(
     key_of(r1cs, [(); 3].map(|()| Fr::rand(&mut random)), &mut random, progress)
 }
 
-/// A key with these secrets, and a point t from `random`. `progress` hears what part of the work is done, 0 to 1.
-/// Memory: about 1 KB a constraint beside the constraints. Cost: some 50 µs a constraint.
+/// A key with these secrets, and a point t from `random`. `progress` hears what part of the work is
+/// done, 0 to 1. Memory: about 1 KB a constraint beside the constraints. Cost: some 50 µs a
+/// constraint.
 ///
 /// # Errors
 /// [`SynthesisError`] for more constraints than BN254 has room for.
@@ -130,20 +135,26 @@ pub(crate) fn key_of(
 ) -> Result<ProvingKey<Bn254>, SynthesisError> {
     const G2_WEIGHT: usize = 3;
     let size = r1cs.constraints().saturating_add(r1cs.public);
-    let domain = <GeneralEvaluationDomain<Fr>>::new(size).ok_or(SynthesisError::PolynomialDegreeTooLarge)?;
+    let domain =
+        <GeneralEvaluationDomain<Fr>>::new(size).ok_or(SynthesisError::PolynomialDegreeTooLarge)?;
     let t = domain.sample_element_outside_domain(random);
     let vanishing = domain.evaluate_vanishing_polynomial(t);
     let AtPoint { a, b, c } = AtPoint::new(r1cs, &domain.evaluate_all_lagrange_coefficients(t));
     let per_delta = delta.inverse().ok_or(SynthesisError::DivisionByZero)?;
-    let sums: Vec<Fr> = a.iter().zip(&b).zip(&c).map(|((a, b), c)| beta * a + alpha * b + c).collect();
+    let sums: Vec<Fr> =
+        a.iter().zip(&b).zip(&c).map(|((a, b), c)| beta * a + alpha * b + c).collect();
     drop(c);
     let (public, private) = sums.split_at(r1cs.public);
     let private: Vec<Fr> = private.iter().map(|sum| *sum * per_delta).collect();
-    // What a value of a b - c on the odd coset adds to quotient and domain at t: Lagrange's polynomials for both cosets at once.
-    let half_turn = Fr::get_root_of_unity(u64::try_from(domain.size()).unwrap_or(u64::MAX).saturating_mul(2));
-    let odd_coset =
-        half_turn.and_then(|root| domain.get_coset(root)).ok_or(SynthesisError::PolynomialDegreeTooLarge)?;
-    let scale = -vanishing * per_delta * Fr::from(2u64).inverse().ok_or(SynthesisError::DivisionByZero)?;
+    // What a value of a b - c on the odd coset adds to quotient and domain at t: Lagrange's
+    // polynomials for both cosets at once.
+    let half_turn =
+        Fr::get_root_of_unity(u64::try_from(domain.size()).unwrap_or(u64::MAX).saturating_mul(2));
+    let odd_coset = half_turn
+        .and_then(|root| domain.get_coset(root))
+        .ok_or(SynthesisError::PolynomialDegreeTooLarge)?;
+    let scale =
+        -vanishing * per_delta * Fr::from(2u64).inverse().ok_or(SynthesisError::DivisionByZero)?;
     let mut quotient = odd_coset.evaluate_all_lagrange_coefficients(t);
     quotient.iter_mut().for_each(|at| *at *= scale);
 
@@ -154,7 +165,8 @@ pub(crate) fn key_of(
         progress((made as f64 / total as f64).min(1.0));
     };
     let (g1, g2) = (G1Projective::generator(), G2Projective::generator());
-    let mut in_g2 = Multiples { table: FixedBase::new(b.len()), weight: G2_WEIGHT, done: &mut done };
+    let mut in_g2 =
+        Multiples { table: FixedBase::new(b.len()), weight: G2_WEIGHT, done: &mut done };
     let b_g2_query = in_g2.of(&b);
     drop(in_g2);
     let mut in_g1 = Multiples { table: FixedBase::new(total), weight: 1, done: &mut done };
@@ -184,11 +196,13 @@ pub(crate) mod tests {
     use ark_groth16::Groth16;
     use ark_groth16::r1cs_to_qap::{LibsnarkReduction, R1CSToQAP, evaluate_constraint};
     use ark_poly::EvaluationDomain;
-    use ark_relations::gr1cs::{ConstraintSynthesizer, ConstraintSystemRef, LinearCombination, Variable};
+    use ark_relations::gr1cs::{
+        ConstraintSynthesizer, ConstraintSystemRef, LinearCombination, Variable,
+    };
     use ark_relations::utils::matrix::Matrix;
 
-    /// The library's way with points for the quotient as snarkjs has them, from their definition: every other value of a
-    /// transform of twice the size. Source: ark-circom's `CircomReduction`.
+    /// The library's way with points for the quotient as snarkjs has them, from their definition:
+    /// every other value of a transform of twice the size. Source: ark-circom's `CircomReduction`.
     pub(crate) struct SnarkjsReduction;
 
     impl R1CSToQAP for SnarkjsReduction {
@@ -206,10 +220,13 @@ pub(crate) mod tests {
             signals: &[F],
         ) -> Result<Vec<F>, SynthesisError> {
             let domain = D::new(constraints + public).unwrap();
-            let coset = domain.get_coset(F::get_root_of_unity(2 * domain.size() as u64).unwrap()).unwrap();
+            let coset =
+                domain.get_coset(F::get_root_of_unity(2 * domain.size() as u64).unwrap()).unwrap();
             let [a, b, c] = [0, 1, 2].map(|form| {
-                let mut values: Vec<F> =
-                    matrices[form].iter().map(|terms| evaluate_constraint(terms, signals)).collect();
+                let mut values: Vec<F> = matrices[form]
+                    .iter()
+                    .map(|terms| evaluate_constraint(terms, signals))
+                    .collect();
                 if form == 0 {
                     values.extend(&signals[..public]);
                 }
@@ -225,7 +242,8 @@ pub(crate) mod tests {
             _: F,
             per_delta: F,
         ) -> Result<Vec<F>, SynthesisError> {
-            let mut scalars: Vec<F> = (0..2 * (power_max as u64 + 1)).map(|power| per_delta * t.pow([power])).collect();
+            let mut scalars: Vec<F> =
+                (0..2 * (power_max as u64 + 1)).map(|power| per_delta * t.pow([power])).collect();
             D::new(scalars.len()).unwrap().ifft_in_place(&mut scalars);
             Ok(scalars.into_iter().skip(1).step_by(2).collect())
         }
@@ -240,11 +258,18 @@ pub(crate) mod tests {
             let mut signals = vec![Variable::One];
             for signal in 1..self.0.signals {
                 let public = signal < self.0.public;
-                signals.push(if public { cs.new_input_variable(missing)? } else { cs.new_witness_variable(missing)? });
+                signals.push(if public {
+                    cs.new_input_variable(missing)?
+                } else {
+                    cs.new_witness_variable(missing)?
+                });
             }
             let form = |terms: &[(Fr, usize)]| {
                 LinearCombination(
-                    terms.iter().map(|(factor, signal)| (*factor, *signals.get(*signal).unwrap())).collect(),
+                    terms
+                        .iter()
+                        .map(|(factor, signal)| (*factor, *signals.get(*signal).unwrap()))
+                        .collect(),
                 )
             };
             let [a, b, c] = self.0.forms();

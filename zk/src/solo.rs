@@ -1,11 +1,13 @@
 //! A key that one person makes alone, for a test network.
 //!
-//! Its secrets come from the system's random numbers and exist only in the memory of the process. Nobody else can check that, so readers
-//! of its proofs trust that person.
+//! Its secrets come from the system's random numbers and exist only in the memory of the process.
+//! Nobody else can check that, so readers of its proofs trust that person.
 //!
-//! **The mark.** Such a key must not be taken for a ceremony's, wherever its 296 bytes are copied. So alpha, beta and delta are each
-//! counted up from a random start until their point has an x that ends in ten zero bits. A ceremony's key has the mark once in 2³⁰ times.
-//! The mark leaves each secret more than 240 bits. It prevents mistakes, not fraud: only a transcript shows that a ceremony took place.
+//! **The mark.** Such a key must not be taken for a ceremony's, wherever its 296 bytes are copied.
+//! So alpha, beta and delta are each counted up from a random start until their point has an x that
+//! ends in ten zero bits. A ceremony's key has the mark once in 2³⁰ times. The mark leaves each
+//! secret more than 240 bits. It prevents mistakes, not fraud: only a transcript shows that a
+//! ceremony took place.
 #![allow(clippy::arithmetic_side_effects, reason = "field elements and points have no overflow")]
 
 use crate::prover::ProveError;
@@ -31,8 +33,9 @@ pub enum SoloError {
     Circuit(#[from] ProveError),
 }
 
-/// Makes a key from new secrets, which it does not return. `progress` is told what part of the work is done, 0 to 1.
-/// Memory: about 1 KB a constraint beside the constraints. Cost: some 50 µs a constraint.
+/// Makes a key from new secrets, which it does not return. `progress` is told what part of the work
+/// is done, 0 to 1. Memory: about 1 KB a constraint beside the constraints. Cost: some 50 µs a
+/// constraint.
 ///
 /// # Errors
 /// [`SoloError`].
@@ -54,8 +57,11 @@ pub fn is_marked(key: &VerifyingKey<Bn254>) -> bool {
     has_mark(&key.alpha_g1) && has_mark(&key.beta_g2) && has_mark(&key.delta_g2)
 }
 
-/// A random secret whose multiple of the generator has the mark. Takes about 2^[`MARK_BITS`] additions.
-fn marked<P: AffineRepr<ScalarField = Fr, BaseField: ark_ff::Field<BasePrimeField = Fq>>>(random: &mut Seeded) -> Fr {
+/// A random secret whose multiple of the generator has the mark. Takes about 2^[`MARK_BITS`]
+/// additions.
+fn marked<P: AffineRepr<ScalarField = Fr, BaseField: ark_ff::Field<BasePrimeField = Fq>>>(
+    random: &mut Seeded,
+) -> Fr {
     let mut secret = Fr::rand(random);
     let mut point = (P::generator() * secret).into_affine();
     while !has_mark(&point) {
@@ -82,7 +88,11 @@ mod tests {
     fn each_key_has_new_secrets_and_the_mark() {
         let r1cs = R1cs::read(include_bytes!("../../circuits/vectors/triangle-4.r1cs")).unwrap();
         let [one, other] = [(); 2].map(|()| key(&r1cs, &mut |_| {}).unwrap().vk);
-        assert!(one.alpha_g1 != other.alpha_g1 && one.beta_g2 != other.beta_g2 && one.delta_g2 != other.delta_g2);
+        assert!(
+            one.alpha_g1 != other.alpha_g1
+                && one.beta_g2 != other.beta_g2
+                && one.delta_g2 != other.delta_g2
+        );
         assert!(one.beta_g2 != one.delta_g2);
         assert!(is_marked(&one) && is_marked(&other) && !is_insecure(&one));
         assert!(!is_marked(&setup::key(&r1cs, &[3; 32], &mut |_| {}).unwrap().vk));

@@ -1,15 +1,17 @@
 //! Witnesses from the constraints themselves, without the program that circom writes.
 //!
-//! That program computes with 32-bit words and takes longer than the rest of a proof. But a constraint with one unknown signal determines
-//! it. That leaves the hints, and our circuits have few kinds of them (marked `<--` in their templates):
+//! That program computes with 32-bit words and takes longer than the rest of a proof. But a
+//! constraint with one unknown signal determines it. That leaves the hints, and our circuits have
+//! few kinds of them (marked `<--` in their templates):
 //!
-//! - quotients: the one unknown signal of a product. Where the other factor is 0 any value does, and where the product is 0 by its
-//!   constraint it is 1, which makes `IsZero` right;
+//! - quotients: the one unknown signal of a product. Where the other factor is 0 any value does,
+//!   and where the product is 0 by its constraint it is 1, which makes `IsZero` right;
 //! - bits of a number: signals b with b (b - 1) = 0, of which one constraint has the sum;
 //! - signs: signals s with s s = v v, of which one constraint has the sum (`MinusKeyTimesOdd`).
 //!
-//! The order in which constraints determine signals does not depend on values, so it is computed once. **Errors here do no harm**: every witness is
-//! checked against all constraints. If one is violated, or a circuit has other hints, circom's program computes the witness.
+//! The order in which constraints determine signals does not depend on values, so it is computed
+//! once. **Errors here do no harm**: every witness is checked against all constraints. If one is
+//! violated, or a circuit has other hints, circom's program computes the witness.
 
 #![allow(
     clippy::arithmetic_side_effects,
@@ -20,11 +22,15 @@
 
 use crate::r1cs::{ONE, R1cs, Term};
 use ark_bn254::Fr;
-use ark_ff::{AdditiveGroup as _, BigInt, BigInteger as _, Field as _, PrimeField as _, Zero as _, batch_inversion};
+use ark_ff::{
+    AdditiveGroup as _, BigInt, BigInteger as _, Field as _, PrimeField as _, Zero as _,
+    batch_inversion,
+};
 use std::collections::{HashMap, VecDeque};
 
-/// The least number whose bits are the signs of `MinusKeyTimesOdd`: 12 l - 2^254, l the order of BabyJubJub's subgroup. It is that
-/// much more than a field element, so its remainder alone does not say which number it is.
+/// The least number whose bits are the signs of `MinusKeyTimesOdd`: 12 l - 2^254, l the order of
+/// BabyJubJub's subgroup. It is that much more than a field element, so its remainder alone does
+/// not say which number it is.
 const SIGNS_MIN: BigInt<4> =
     ark_ff::BigInt!("3884341998429863977476862365713935669604271499492666100538191929403086066508");
 /// How many signs there are.
@@ -42,8 +48,15 @@ struct Digit {
 enum Step {
     /// One, which stands in form `form` with the factor at this index.
     Signal { constraint: u32, signal: u32, factor: u32, form: u8 },
-    /// Bits: the sum of `digits` is minus the rest of the constraint if `is_positive`, otherwise the rest.
-    Bits { constraint: u32, digits: Vec<Digit>, is_positive: bool, borrow: Option<Digit>, has_lowest: bool },
+    /// Bits: the sum of `digits` is minus the rest of the constraint if `is_positive`, otherwise
+    /// the rest.
+    Bits {
+        constraint: u32,
+        digits: Vec<Digit>,
+        is_positive: bool,
+        borrow: Option<Digit>,
+        has_lowest: bool,
+    },
     /// Signs of the signal `root`.
     Signs { constraint: u32, digits: Vec<Digit>, is_positive: bool, root: u32 },
 }
@@ -66,7 +79,8 @@ pub struct Solver {
 }
 
 impl Solver {
-    /// For these constraints, if they give all signals from the inputs. Cost: a second for a million constraints.
+    /// For these constraints, if they give all signals from the inputs. Cost: a second for a
+    /// million constraints.
     #[must_use]
     pub fn new(r1cs: &R1cs) -> Option<Solver> {
         let mut search = Search::new(r1cs);
@@ -80,16 +94,16 @@ impl Solver {
         Some(Solver { steps, inverses })
     }
 
-    /// All signals that follow from the inputs, in the order of the circuit; whether they hold is for the constraints to say. `None` for
-    /// another number of inputs.
+    /// All signals that follow from the inputs, in the order of the circuit; whether they hold is
+    /// for the constraints to say. `None` for another number of inputs.
     #[must_use]
     pub fn signals(&self, r1cs: &R1cs, inputs: &[Fr]) -> Option<Vec<Fr>> {
         self.signals_with(r1cs, inputs, &mut |_, _| {})
     }
 
-    /// The same with other bits than honest ones: `choose` is told each number that is taken apart, and its bits, lowest first;
-    /// of a number whose lowest bit is no signal, those from the second on. Everything after them follows from what it leaves
-    /// there. For tests.
+    /// The same with other bits than honest ones: `choose` is told each number that is taken apart,
+    /// and its bits, lowest first; of a number whose lowest bit is no signal, those from the second
+    /// on. Everything after them follows from what it leaves there. For tests.
     #[must_use]
     pub fn signals_with(
         &self,
@@ -100,7 +114,8 @@ impl Solver {
         // An unknown signal is 0, so a form's value is that of its other terms.
         let mut signals = vec![Fr::ZERO; r1cs.signals];
         *signals.first_mut()? = Fr::ONE;
-        let indices = signals.get_mut(r1cs.inputs.clone()).filter(|indices| indices.len() == inputs.len())?;
+        let indices =
+            signals.get_mut(r1cs.inputs.clone()).filter(|indices| indices.len() == inputs.len())?;
         indices.copy_from_slice(inputs);
         for step in &self.steps {
             self.take(step, r1cs, &mut signals, choose);
@@ -108,8 +123,8 @@ impl Solver {
         Some(signals)
     }
 
-    /// The constraints that give no signal by themselves, so that signals computed from inputs can violate them; others can where
-    /// they give a quotient by 0.
+    /// The constraints that give no signal by themselves, so that signals computed from inputs can
+    /// violate them; others can where they give a quotient by 0.
     pub fn checks(&self, r1cs: &R1cs) -> Vec<usize> {
         let mut is_check = vec![true; r1cs.constraints()];
         for step in &self.steps {
@@ -120,7 +135,13 @@ impl Solver {
         (0..is_check.len()).filter(|constraint| is_check[*constraint]).collect()
     }
 
-    fn take(&self, step: &Step, r1cs: &R1cs, signals: &mut [Fr], choose: &mut dyn FnMut(&BigInt<4>, &mut [Fr])) {
+    fn take(
+        &self,
+        step: &Step,
+        r1cs: &R1cs,
+        signals: &mut [Fr],
+        choose: &mut dyn FnMut(&BigInt<4>, &mut [Fr]),
+    ) {
         match step {
             Step::Signal { constraint, signal, factor, form } => {
                 let terms = r1cs.constraint(*constraint as usize);
@@ -159,8 +180,10 @@ impl Solver {
                         number = (sum + Fr::from(2u64).pow([u64::from(*exponent)])).into_bigint();
                     }
                 }
-                let mut bits: Vec<Fr> =
-                    digits.iter().map(|digit| Fr::from(number.get_bit(digit.exponent as usize))).collect();
+                let mut bits: Vec<Fr> = digits
+                    .iter()
+                    .map(|digit| Fr::from(number.get_bit(digit.exponent as usize)))
+                    .collect();
                 choose(&number, &mut bits);
                 for (Digit { signal, .. }, bit) in digits.iter().zip(bits) {
                     put(signals, *signal, bit);
@@ -172,13 +195,18 @@ impl Solver {
                 let sum = if *is_positive { a * b - c } else { c - a * b };
                 // The sum of s 2^i is v (2 sum of b 2^i - (2^254 - 1)).
                 let all = Fr::from(2u64).pow([SIGNS as u64]) - Fr::ONE;
-                let mut number =
-                    ((quotient(sum, root, &[]) + all) * Fr::from(2u64).inverse().unwrap_or_default()).into_bigint();
+                let mut number = ((quotient(sum, root, &[]) + all)
+                    * Fr::from(2u64).inverse().unwrap_or_default())
+                .into_bigint();
                 if number < SIGNS_MIN {
                     number.add_with_carry(&Fr::MODULUS);
                 }
                 for Digit { signal, exponent } in digits {
-                    put(signals, *signal, if number.get_bit(*exponent as usize) { root } else { -root });
+                    put(
+                        signals,
+                        *signal,
+                        if number.get_bit(*exponent as usize) { root } else { -root },
+                    );
                 }
             }
         }
@@ -212,8 +240,9 @@ struct Search<'a> {
     open: Vec<u32>,
     /// Constraints to look at.
     ready: Vec<u32>,
-    /// Constraints that give a signal by a quotient, taken from the back. Where that may be any value another constraint may say which: so these come after
-    /// all others, and last among them those whose product is always 0.
+    /// Constraints that give a signal by a quotient, taken from the back. Where that may be any
+    /// value another constraint may say which: so these come after all others, and last among them
+    /// those whose product is always 0.
     quotients: VecDeque<u32>,
     /// A known root by its square.
     roots: HashMap<u32, u32>,
@@ -251,8 +280,21 @@ impl<'a> Search<'a> {
             }
         }
         let is_known = vec![false; r1cs.signals];
-        let (ready, quotients, roots, steps) = (Vec::new(), VecDeque::new(), HashMap::new(), Vec::new());
-        Search { r1cs, kinds, is_known, starts, constraints, unknown, open, ready, quotients, roots, steps }
+        let (ready, quotients, roots, steps) =
+            (Vec::new(), VecDeque::new(), HashMap::new(), Vec::new());
+        Search {
+            r1cs,
+            kinds,
+            is_known,
+            starts,
+            constraints,
+            unknown,
+            open,
+            ready,
+            quotients,
+            roots,
+            steps,
+        }
     }
 
     fn learn(&mut self, signal: u32) {
@@ -264,7 +306,9 @@ impl<'a> Search<'a> {
         if let Kind::Root(square) = kind {
             self.roots.entry(square).or_insert(signal);
         }
-        for constraint in &self.constraints[self.starts[index] as usize..self.starts[index + 1] as usize] {
+        for constraint in
+            &self.constraints[self.starts[index] as usize..self.starts[index + 1] as usize]
+        {
             let at = *constraint as usize;
             self.unknown[at] -= 1;
             self.open[at] -= u32::from(kind == Kind::Any);
@@ -284,10 +328,13 @@ impl<'a> Search<'a> {
             {
                 self.look_at(constraint, may_divide);
             }
-            // Signals that are constants, and sums that had more unknown bits when they were looked at.
+            // Signals that are constants, and sums that had more unknown bits when they were looked
+            // at.
             let steps = self.steps.len();
             for constraint in 0..self.unknown.len() {
-                if self.unknown[constraint] == 1 || (self.open[constraint] == 0 && self.unknown[constraint] > 2) {
+                if self.unknown[constraint] == 1
+                    || (self.open[constraint] == 0 && self.unknown[constraint] > 2)
+                {
                     self.look_at(constraint as u32, false);
                 }
             }
@@ -300,7 +347,11 @@ impl<'a> Search<'a> {
     fn look_at(&mut self, constraint: u32, may_divide: bool) {
         let terms = self.r1cs.constraint(constraint as usize);
         let unknown = terms.map(|terms| {
-            terms.iter().filter(|term| !self.is_known[term.signal as usize]).copied().collect::<Vec<Term>>()
+            terms
+                .iter()
+                .filter(|term| !self.is_known[term.signal as usize])
+                .copied()
+                .collect::<Vec<Term>>()
         });
         let step = match &unknown {
             [a, b, c] if a.len() + b.len() + c.len() == 1 => {
@@ -312,7 +363,8 @@ impl<'a> Search<'a> {
                     }
                     return;
                 }
-                let form = [a, b, c].into_iter().position(|terms| !terms.is_empty()).unwrap_or_default();
+                let form =
+                    [a, b, c].into_iter().position(|terms| !terms.is_empty()).unwrap_or_default();
                 unknown[form].first().map(|term| Step::Signal {
                     constraint,
                     signal: term.signal,
@@ -320,14 +372,20 @@ impl<'a> Search<'a> {
                     form: form as u8,
                 })
             }
-            [a, b, c] if a.is_empty() && b.is_empty() && !c.is_empty() => self.sum(constraint, c, false),
-            [a, b, c] if a.len() == b.len() && c.is_empty() && terms[2].is_empty() => self.sum(constraint, a, true),
+            [a, b, c] if a.is_empty() && b.is_empty() && !c.is_empty() => {
+                self.sum(constraint, c, false)
+            }
+            [a, b, c] if a.len() == b.len() && c.is_empty() && terms[2].is_empty() => {
+                self.sum(constraint, a, true)
+            }
             _ => None,
         };
         let Some(step) = step else { return };
         let signals: Vec<u32> = match &step {
             Step::Signal { signal, .. } => vec![*signal],
-            Step::Bits { digits, borrow, .. } => digits.iter().chain(borrow).map(|digit| digit.signal).collect(),
+            Step::Bits { digits, borrow, .. } => {
+                digits.iter().chain(borrow).map(|digit| digit.signal).collect()
+            }
             Step::Signs { digits, .. } => digits.iter().map(|digit| digit.signal).collect(),
         };
         self.steps.push(step);
@@ -344,12 +402,14 @@ impl<'a> Search<'a> {
         }
         let (mut positive, mut negative) = (Vec::new(), Vec::new());
         for term in terms {
-            let (exponent, is_positive) = power_of_two(self.r1cs.factors.get(term.factor as usize)?)?;
+            let (exponent, is_positive) =
+                power_of_two(self.r1cs.factors.get(term.factor as usize)?)?;
             let side = if is_positive { &mut positive } else { &mut negative };
             side.push(Digit { signal: term.signal, exponent });
         }
         let is_positive = positive.len() > negative.len();
-        let (mut digits, mut others) = if is_positive { (positive, negative) } else { (negative, positive) };
+        let (mut digits, mut others) =
+            if is_positive { (positive, negative) } else { (negative, positive) };
         digits.sort_unstable_by_key(|digit| digit.exponent);
         let is_once = digits.is_sorted_by(|a, b| a.exponent < b.exponent);
         if !is_once || (has_lowest && digits.first()?.exponent == 0) {
@@ -361,7 +421,12 @@ impl<'a> Search<'a> {
         });
         match kind {
             Kind::Root(square) if borrow.is_none() && digits.len() == SIGNS && !has_lowest => {
-                Some(Step::Signs { constraint, digits, is_positive, root: *self.roots.get(&square)? })
+                Some(Step::Signs {
+                    constraint,
+                    digits,
+                    is_positive,
+                    root: *self.roots.get(&square)?,
+                })
             }
             Kind::Bit if others.is_empty() && fits => {
                 Some(Step::Bits { constraint, digits, is_positive, borrow, has_lowest })
@@ -385,7 +450,9 @@ fn kind(r1cs: &R1cs, [a, b, c]: [&[Term]; 3]) -> Option<(u32, Kind)> {
         return None;
     }
     match c {
-        [] if (one_a.is_zero() && one_b == -by_b) || (one_b.is_zero() && one_a == -by_a) => Some((x, Kind::Bit)),
+        [] if (one_a.is_zero() && one_b == -by_b) || (one_b.is_zero() && one_a == -by_a) => {
+            Some((x, Kind::Bit))
+        }
         [square] if one_a.is_zero() && one_b.is_zero() && Some(by_a * by_b) == factor(square) => {
             Some((x, Kind::Root(square.signal)))
         }
@@ -400,7 +467,9 @@ fn power_of_two(factor: &Fr) -> Option<(u32, bool)> {
         let ones: u32 = number.0.iter().map(|limb| limb.count_ones()).sum();
         (ones == 1).then(|| number.num_bits() - 1)
     };
-    exponent(*factor).map(|exponent| (exponent, true)).or_else(|| Some((exponent(-*factor)?, false)))
+    exponent(*factor)
+        .map(|exponent| (exponent, true))
+        .or_else(|| Some((exponent(-*factor)?, false)))
 }
 
 #[cfg(test)]
@@ -409,14 +478,19 @@ mod tests {
     use crate::{Inputs, WitnessProgram};
     use smt_types::crypto::Field;
 
-    /// `scripts/bench proofs` and running networks take whole statements this way, and check them constraint by constraint.
+    /// `scripts/bench proofs` and running networks take whole statements this way, and check them
+    /// constraint by constraint.
     #[test]
     fn rows_give_the_programs_witness() {
         let r1cs = R1cs::read(include_bytes!("../../circuits/vectors/triangle-4.r1cs")).unwrap();
-        let program = WitnessProgram::read(include_bytes!("../../circuits/vectors/triangle-4.wasm")).unwrap();
+        let program =
+            WitnessProgram::read(include_bytes!("../../circuits/vectors/triangle-4.wasm")).unwrap();
         let solver = Solver::new(&r1cs).unwrap();
-        for (sent, received) in [([3, 15, 0, 1, 8, 7], [0, 8, 3, 7, 15, 1]), ([15; 6], [0; 6]), ([0; 6], [0; 6])] {
-            let [sent, received] = [sent, received].map(|numbers: [u64; 6]| numbers.map(Field::from_u64));
+        for (sent, received) in
+            [([3, 15, 0, 1, 8, 7], [0, 8, 3, 7, 15, 1]), ([15; 6], [0; 6]), ([0; 6], [0; 6])]
+        {
+            let [sent, received] =
+                [sent, received].map(|numbers: [u64; 6]| numbers.map(Field::from_u64));
             let inputs: Vec<Fr> = sent.iter().chain(&received).map(Field::to_ark).collect();
             let signals = solver.signals(&r1cs, &inputs).unwrap();
             let named = Inputs(vec![("sent", sent.to_vec()), ("received", received.to_vec())]);

@@ -27,7 +27,9 @@ pub enum StatementError {
     #[error("the new header of shard {0} names another network or committee")]
     Foreign(ShardAddress),
     /// A closing header was skipped, or the committee was never appointed.
-    #[error("the new header of shard {0} is not by the committee that the old one names as the next")]
+    #[error(
+        "the new header of shard {0} is not by the committee that the old one names as the next"
+    )]
     Committee(ShardAddress),
     /// The epoch has not risen.
     #[error("the new header of shard {0} is not later than the old one")]

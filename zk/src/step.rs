@@ -1,12 +1,14 @@
 //! The circuit `Step`, natively (`circuits/lib/step.circom`). It shows:
 //!
-//! 1. The old headers are those under the claim's origin, or those of a proven `Step` with the same origin.
-//! 2. Each new header is the old one, or has a higher epoch and q signatures of the committee that the old one names as the next. So no
-//!    closing header can be skipped.
-//! 3. The claim's root and sums are those of the new headers. If it is balanced, no part of the triangle has received more from a sibling
-//!    than that has sent.
+//! 1. The old headers are those under the claim's origin, or those of a proven `Step` with the same
+//!    origin.
+//! 2. Each new header is the old one, or has a higher epoch and q signatures of the committee that
+//!    the old one names as the next. So no closing header can be skipped.
+//! 3. The claim's root and sums are those of the new headers. If it is balanced, no part of the
+//!    triangle has received more from a sibling than that has sent.
 //!
-//! It does not compare origin and money with genesis: the reader does. It sees only the BabyJubJub signatures, while a node demands both.
+//! It does not compare origin and money with genesis: the reader does. It sees only the BabyJubJub
+//! signatures, while a node demands both.
 
 use crate::inputs::{self, InputError, Inputs};
 use crate::keys::Keys;
@@ -30,7 +32,8 @@ pub struct Step {
     pub old: Vec<SnapshotHeader>,
     /// Later headers, at most one for each shard. The other shards keep their old ones.
     pub updates: Vec<Update>,
-    /// Whether the sums are checked. Without that, a closing header can be proven whatever the other shards had sent by then.
+    /// Whether the sums are checked. Without that, a closing header can be proven whatever the
+    /// other shards had sent by then.
     pub balanced: bool,
 }
 
@@ -49,10 +52,14 @@ impl Step {
     /// The headers that it ends in.
     #[must_use]
     pub fn headers(&self) -> Vec<SnapshotHeader> {
-        self.old.iter().map(|old| self.update(old.shard).map_or(old, |update| &update.header).clone()).collect()
+        self.old
+            .iter()
+            .map(|old| self.update(old.shard).map_or(old, |update| &update.header).clone())
+            .collect()
     }
 
-    /// Decides what the circuit decides, and returns its claim. Cost: q signatures for each update, and one proof.
+    /// Decides what the circuit decides, and returns its claim. Cost: q signatures for each update,
+    /// and one proof.
     ///
     /// # Errors
     /// [`StatementError`] with the first fault.
@@ -67,7 +74,8 @@ impl Step {
         let mut updated = BTreeSet::new();
         for update in &self.updates {
             let shard = update.header.shard;
-            let old = self.old.iter().find(|old| old.shard == shard).filter(|_| updated.insert(shard));
+            let old =
+                self.old.iter().find(|old| old.shard == shard).filter(|_| updated.insert(shard));
             update.check(old.ok_or(StatementError::Update(shard))?, tiling)?;
         }
         Ok(Claim::of_headers(tiling, self.origin(keys)?, &self.headers(), self.balanced)?)
@@ -84,12 +92,14 @@ impl Step {
         Ok(Statement { triangle: self.triangle, claim, inputs })
     }
 
-    /// The inputs of `StepBody`: all but the hints for the previous proof. Nothing is checked, so they may have no witness.
+    /// The inputs of `StepBody`: all but the hints for the previous proof. Nothing is checked, so
+    /// they may have no witness.
     ///
     /// # Errors
     /// [`InputError`] for points, scalars and signers that do not exist.
     pub fn body(&self, keys: &Keys, claim: &Claim) -> Result<Inputs, InputError> {
-        let old_sums = self.previous.as_ref().map_or(Field::ZERO, |previous| previous.claim.hash_of_sums());
+        let old_sums =
+            self.previous.as_ref().map_or(Field::ZERO, |previous| previous.claim.hash_of_sums());
         let mut inputs = Inputs::default();
         inputs.put("keys", keys.hashes());
         inputs.put("origin", [keys.tiling().padded(claim.origin)]);
@@ -136,12 +146,17 @@ impl Update {
     #[must_use]
     pub fn new(certified: &CertifiedHeader, committee: &Committee) -> Update {
         let CertifiedHeader { header, signatures, .. } = certified;
-        Update { header: header.clone(), signatures: signatures.to_vec(), committee: committee.clone() }
+        Update {
+            header: header.clone(),
+            signatures: signatures.to_vec(),
+            committee: committee.clone(),
+        }
     }
 
     fn check(&self, old: &SnapshotHeader, tiling: Tiling) -> Result<(), StatementError> {
         let Update { header, committee, .. } = self;
-        let is_named = header.committee == committee.element() && committee.size() == tiling.replicas();
+        let is_named =
+            header.committee == committee.element() && committee.size() == tiling.replicas();
         if header.network != old.network || !is_named {
             return Err(StatementError::Foreign(old.shard));
         }
@@ -159,9 +174,13 @@ impl Update {
         let message = header.poseidon();
         let signers: BTreeSet<_> = signatures.iter().map(|signature| signature.replica).collect();
         let is_valid = |signature: &HeaderSignature| {
-            committee.keys(signature.replica).is_some_and(|keys| keys.jub.verify(&message, &signature.jub))
+            committee
+                .keys(signature.replica)
+                .is_some_and(|keys| keys.jub.verify(&message, &signature.jub))
         };
-        signatures.len() == committee.quorum() && signers.len() == signatures.len() && signatures.iter().all(is_valid)
+        signatures.len() == committee.quorum()
+            && signers.len() == signatures.len()
+            && signatures.iter().all(is_valid)
     }
 
     fn signers(&self) -> Result<Inputs, InputError> {

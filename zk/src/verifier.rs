@@ -1,10 +1,11 @@
-//! Hints for the circuits that verify a Groth16 proof on BN254 (`circuits/lib/closing.circom` and what builds on it),
-//! and the second opinion about each of their formulas.
+//! Hints for the circuits that verify a Groth16 proof on BN254 (`circuits/lib/closing.circom` and
+//! what builds on it), and the second opinion about each of their formulas.
 //!
-//! A claim is a list of words (elements of Fp as integers below 2^254) and relations between them. Its formulas are
-//! written once, over any [`Ring`]: over Fp they say whether a claim is true, over [`Polynomial`] they give the
-//! prover's quotients, and over [`Weight`] the bounds that the circuit asserts. Nothing here decides anything for a
-//! verifier: a wrong hint is a witness that the circuit refuses.
+//! A claim is a list of words (elements of Fp as integers below 2^254) and relations between them.
+//! Its formulas are written once, over any [`Ring`]: over Fp they say whether a claim is true, over
+//! [`Polynomial`] they give the prover's quotients, and over [`Weight`] the bounds that the circuit
+//! asserts. Nothing here decides anything for a verifier: a wrong hint is a witness that the
+//! circuit refuses.
 //!
 //! | module | circuit |
 //! | --- | --- |
@@ -17,7 +18,11 @@
 //! | `comb` | `comb.circom` |
 //! | `fp12`, `residue`, `miller` | `miller.circom` |
 //! | `verification` | `verifier.circom` |
-#![expect(clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "fields and big integers; fixed sizes")]
+#![expect(
+    clippy::arithmetic_side_effects,
+    clippy::indexing_slicing,
+    reason = "fields and big integers; fixed sizes"
+)]
 
 mod closing;
 mod comb;

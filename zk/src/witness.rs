@@ -1,8 +1,9 @@
-//! Runs the witness programs that circom writes (WebAssembly, version 2 of its interface): under Node if the program is a file
-//! and there is one, in an interpreter otherwise.
+//! Runs the witness programs that circom writes (WebAssembly, version 2 of its interface): under
+//! Node if the program is a file and there is one, in an interpreter otherwise.
 //!
-//! The prover solves a witness from the constraints (`solver.rs`), and falls back to these programs only if that fails. So the slow
-//! interpreter is enough, and a WebAssembly compiler would be the largest dependency of all.
+//! The prover solves a witness from the constraints (`solver.rs`), and falls back to these programs
+//! only if that fails. So the slow interpreter is enough, and a WebAssembly compiler would be the
+//! largest dependency of all.
 
 mod node;
 
@@ -72,7 +73,11 @@ struct Run {
 }
 
 impl Run {
-    fn call<P: WasmParams, R: WasmResults>(&mut self, name: &str, parameters: P) -> Result<R, WitnessError> {
+    fn call<P: WasmParams, R: WasmResults>(
+        &mut self,
+        name: &str,
+        parameters: P,
+    ) -> Result<R, WitnessError> {
         let function = self.instance.get_typed_func::<P, R>(&self.store, name)?;
         function.call(&mut self.store, parameters).map_err(|error| match self.store.data() {
             Code(0) => WitnessError::Program(error),
@@ -84,9 +89,9 @@ impl Run {
 
 /// FNV-1a of a name, 64 bits in two halves: how the program knows its inputs.
 fn name_hash(name: &str) -> (i32, i32) {
-    let hash = name
-        .bytes()
-        .fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3));
+    let hash = name.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
+        (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3)
+    });
     let [a, b, c, d, e, f, g, h] = hash.to_be_bytes();
     (i32::from_be_bytes([a, b, c, d]), i32::from_be_bytes([e, f, g, h]))
 }
@@ -113,10 +118,14 @@ impl WitnessProgram {
     fn start(&self) -> Result<Run, WitnessError> {
         let mut linker = <Linker<Code>>::new(&self.engine);
         linker
-            .func_wrap("runtime", "exceptionHandler", |mut caller: wasmi::Caller<'_, Code>, code: i32| {
-                caller.data_mut().0 = code;
-                Err::<(), Error>(Error::new("the program stops"))
-            })
+            .func_wrap(
+                "runtime",
+                "exceptionHandler",
+                |mut caller: wasmi::Caller<'_, Code>, code: i32| {
+                    caller.data_mut().0 = code;
+                    Err::<(), Error>(Error::new("the program stops"))
+                },
+            )
             .map_err(Error::from)?;
         for name in ["printErrorMessage", "writeBufferMessage", "showSharedRWMemory"] {
             linker.func_wrap("runtime", name, || {}).map_err(Error::from)?;
@@ -129,7 +138,8 @@ impl WitnessProgram {
     /// All signals for these inputs, in the order of the constraint system.
     ///
     /// # Errors
-    /// [`WitnessError::False`] for a false statement; the others for inputs of another circuit and broken programs.
+    /// [`WitnessError::False`] for a false statement; the others for inputs of another circuit and
+    /// broken programs.
     pub fn signals(&self, inputs: &Inputs) -> Result<Vec<Fr>, WitnessError> {
         if let Some(signals) = self.file.as_ref().and_then(|file| node::signals(file, inputs)) {
             return signals;
@@ -144,7 +154,8 @@ impl WitnessProgram {
                 return Err(WitnessError::Size { name, got: values.len(), want });
             }
             for (index, value) in (0i32..).zip(values) {
-                for (word, bytes) in (0i32..).zip(value.as_bytes().as_rchunks::<4>().1.iter().rev()) {
+                for (word, bytes) in (0i32..).zip(value.as_bytes().as_rchunks::<4>().1.iter().rev())
+                {
                     run.call::<_, ()>("writeSharedRWMemory", (word, i32::from_be_bytes(*bytes)))?;
                 }
                 run.call::<_, ()>("setInputSignal", (high, low, index))?;

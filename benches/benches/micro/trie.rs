@@ -1,4 +1,5 @@
-//! A batch update, proofs and their verification in a trie that is much larger than the processor's caches.
+//! A batch update, proofs and their verification in a trie that is much larger than the processor's
+//! caches.
 #![allow(clippy::arithmetic_side_effects, reason = "small counts")]
 
 use criterion::{BatchSize, Criterion, Throughput};
@@ -13,7 +14,8 @@ fn key(number: u64) -> Key {
     *blake3::hash(&number.to_le_bytes()).as_bytes()
 }
 
-/// The keys of a round. Rounds take turns through all keys, so that their nodes are not in the caches.
+/// The keys of a round. Rounds take turns through all keys, so that their nodes are not in the
+/// caches.
 fn keys(round: u64) -> Vec<Key> {
     (0..BATCH).map(|offset| key((round * BATCH + offset) % KEYS)).collect()
 }
@@ -41,7 +43,9 @@ pub(crate) fn bench(criterion: &mut Criterion) {
     group.throughput(Throughput::Elements(BATCH));
     group.bench_function("update", |bencher| {
         let trie = &mut *trie;
-        let batch = |round| (round, keys(round).into_iter().map(|key| (key, Some(leaf(round)))).collect::<Vec<_>>());
+        let batch = |round| {
+            (round, keys(round).into_iter().map(|key| (key, Some(leaf(round)))).collect::<Vec<_>>())
+        };
         let update = |(round, batch): &mut (u64, Vec<_>)| {
             // Like a ledger, it retains a version that the update must leave intact.
             trie.retain(*round);
@@ -49,18 +53,26 @@ pub(crate) fn bench(criterion: &mut Criterion) {
             let root = trie.update(batch).unwrap();
             let (key, _) = batch.first().unwrap();
             assert_eq!(root.sum, KEYS);
-            assert_eq!(trie.prove(key).verify(&root, key).unwrap().value(), Some(&leaf(*round).value[..]));
+            assert_eq!(
+                trie.prove(key).verify(&root, key).unwrap().value(),
+                Some(&leaf(*round).value[..])
+            );
         };
         bencher.iter_batched_ref(|| batch(rounds.next().unwrap()), update, BatchSize::PerIteration);
     });
     group.bench_function("prove", |bencher| {
         let trie = &*trie;
-        bencher.iter_batched_ref(|| keys(rounds.next().unwrap()), |keys| prove(trie, keys), BatchSize::PerIteration);
+        bencher.iter_batched_ref(
+            || keys(rounds.next().unwrap()),
+            |keys| prove(trie, keys),
+            BatchSize::PerIteration,
+        );
     });
     group.bench_function("verify", |bencher| {
         let (root, proofs) = (trie.root(), prove(&trie, &keys(0)));
         bencher.iter(|| {
-            let sums = proofs.iter().map(|(key, proof)| proof.verify(&root, key).unwrap().sum().unwrap());
+            let sums =
+                proofs.iter().map(|(key, proof)| proof.verify(&root, key).unwrap().sum().unwrap());
             assert_eq!(sums.sum::<u64>(), BATCH);
         });
     });

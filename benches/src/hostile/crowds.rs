@@ -1,6 +1,8 @@
-//! The attacks on the honest objects themselves. Each attacker who calls them has a client address of his own, and meets its limits.
+//! The attacks on the honest objects themselves. Each attacker who calls them has a client address
+//! of his own, and meets its limits.
 //!
-//! At the chat they change their names instead of posting. Posts would fill its storage, which is for its program to prevent.
+//! At the chat they change their names instead of posting. Posts would fill its storage, which is
+//! for its program to prevent.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::Ipv4Addr;
@@ -21,11 +23,13 @@ use super::victim::{CROWDS, Victim};
 /// Each flood sends a batch so often. That is 200 calls a second, as many as one address may send.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// A flood reads the replies to a batch so many rounds later. By then its calls have timed out, so nothing slows the flood down.
+/// A flood reads the replies to a batch so many rounds later. By then its calls have timed out, so
+/// nothing slows the flood down.
 const ROUNDS_OPEN: usize = 8;
 const TIMEOUT_MS: u32 = 1_500;
 
-/// The storage of an attacker's key or object, as much as the chat has. An attacker buys a little more for a program.
+/// The storage of an attacker's key or object, as much as the chat has. An attacker buys a little
+/// more for a program.
 const UNITS: u32 = 256;
 const PROGRAM_UNITS: u32 = 16;
 
@@ -48,7 +52,9 @@ impl Tally {
     fn count(&self, flood: &'static str, reply: &Value) {
         let kind = match result_of(reply).map_err(anyhow::Error::downcast::<RpcError>) {
             Ok(_) => "ran".to_owned(),
-            Err(Ok(error)) => error.details.get("refusal").cloned().unwrap_or_else(|| error.kind.to_string()),
+            Err(Ok(error)) => {
+                error.details.get("refusal").cloned().unwrap_or_else(|| error.kind.to_string())
+            }
             Err(Err(_)) => "unreadable".to_owned(),
         };
         let mut answers = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -56,7 +62,8 @@ impl Tally {
         *count = count.saturating_add(1);
     }
 
-    /// Rounds that repeat one call. `caller` turns the stranger of a round, and its number, into the user who sends the batch.
+    /// Rounds that repeat one call. `caller` turns the stranger of a round, and its number, into
+    /// the user who sends the batch.
     fn flood(
         &self,
         name: &'static str,
@@ -83,13 +90,23 @@ fn origin(number: u32) -> Ipv4Addr {
 }
 
 /// Prepares the attacks on `chat` and on the forger's pool.
-pub(super) fn arm(victim: &Victim, chat: Address, forger: &Forger, tally: &Tally) -> Result<Vec<Armed>> {
+pub(super) fn arm(
+    victim: &Victim,
+    chat: Address,
+    forger: &Forger,
+    tally: &Tally,
+) -> Result<Vec<Armed>> {
     let prices = victim.prices()?;
     let rename: Invocation = (chat, SET_NAME, vec!["Mallory".into()]);
-    let cheat: Invocation = (forger.pool.address, smt_pool::TRANSFER, pool::arguments(&forger.falsify())?);
+    let cheat: Invocation =
+        (forger.pool.address, smt_pool::TRANSFER, pool::arguments(&forger.falsify())?);
     let funded = |name, number: u32, prepare: &(dyn Fn(User) -> Result<_> + Sync)| {
         let attacker = victim.user(CROWDS.saturating_add(number))?.patient();
-        anyhow::Ok(Armed::new(name, PAUSE, equip(attacker, &prices, UNITS + PROGRAM_UNITS, prepare).context(name)?))
+        anyhow::Ok(Armed::new(
+            name,
+            PAUSE,
+            equip(attacker, &prices, UNITS + PROGRAM_UNITS, prepare).context(name)?,
+        ))
     };
     let mail = |name, number, (object, method, arguments): &Invocation, gas| {
         let source = mailings(Some(*object), *method, &encode(arguments), gas);

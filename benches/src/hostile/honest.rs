@@ -14,7 +14,8 @@ use super::pool::{Forger, Founder};
 use super::user::{User, bytes};
 use super::victim::Victim;
 
-/// Units of storage of a chat and of the pool. They are also their weights when the shard is busy, and a transfer costs as much as 30 posts.
+/// Units of storage of a chat and of the pool. They are also their weights when the shard is busy,
+/// and a transfer costs as much as 30 posts.
 const CHAT_UNITS: u32 = 256;
 const POOL_UNITS: u32 = 1_024;
 
@@ -24,7 +25,8 @@ const PROGRAM_UNITS: u32 = 256;
 /// The owner's gas. With `--steady` it also pays for the operations on the table.
 const GAS: u64 = 1 << 42;
 
-/// The users of the chats: three of the first one, a newcomer to the second, and a follower's client, who also has money.
+/// The users of the chats: three of the first one, a newcomer to the second, and a follower's
+/// client, who also has money.
 pub(super) const REGULARS: [u32; 3] = [100, 101, 102];
 pub(super) const NEWCOMER: u32 = 103;
 pub(super) const OUTSIDER: u32 = 31;
@@ -41,19 +43,26 @@ pub(super) struct Honest {
 }
 
 impl Honest {
-    /// Creates them, and makes the chats' users their members. A chat keeps the default rates, and its gas for guests lasts a minute longer
-    /// than `seconds`, because the payments are also prepared and checked under attack.
+    /// Creates them, and makes the chats' users their members. A chat keeps the default rates, and
+    /// its gas for guests lasts a minute longer than `seconds`, because the payments are also
+    /// prepared and checked under attack.
     pub(super) fn create(victim: &Victim, module: &[u8], seconds: u32) -> Result<Honest> {
         let (mut owner, prices) = (victim.user(0)?, victim.prices()?);
         owner.buy(2 * CHAT_UNITS + POOL_UNITS + PROGRAM_UNITS)?;
         owner.buy_gas(&prices, GAS)?;
         let program = owner.publish(module)?;
-        let chats @ [used, new] = [owner.create(&program, CHAT_UNITS)?, owner.create(&program, CHAT_UNITS)?];
+        let chats @ [used, new] =
+            [owner.create(&program, CHAT_UNITS)?, owner.create(&program, CHAT_UNITS)?];
         let lasts_s = seconds.saturating_add(60).into();
         let for_guests = Rates::default().guests.saturating_mul(lasts_s).saturating_add(CALL_GAS);
         // Half of a refill is kept for members.
-        chats.iter().try_for_each(|chat| owner.manage(GiveGas, *chat, &[for_guests.saturating_mul(2)]))?;
-        let members = REGULARS.map(|number| (used, number)).into_iter().chain([(used, OUTSIDER), (new, NEWCOMER)]);
+        chats
+            .iter()
+            .try_for_each(|chat| owner.manage(GiveGas, *chat, &[for_guests.saturating_mul(2)]))?;
+        let members = REGULARS
+            .map(|number| (used, number))
+            .into_iter()
+            .chain([(used, OUTSIDER), (new, NEWCOMER)]);
         for (chat, number) in members {
             owner.call(chat, SPONSOR, &[bytes(&victim.user(number)?.address().0)])?;
         }
@@ -88,7 +97,13 @@ impl Call {
     }
 
     /// Posts or reads, in turn. With a `payee`, every third call pays.
-    pub(super) fn chat(user: &mut User, chat: Address, payee: Option<Address>, number: u32, start: Instant) -> Call {
+    pub(super) fn chat(
+        user: &mut User,
+        chat: Address,
+        payee: Option<Address>,
+        number: u32,
+        start: Instant,
+    ) -> Call {
         match (payee.filter(|_| number % 3 == 2), number % 2) {
             (Some(payee), _) => Call::time("pay", start, || user.pay(payee, Amount(1), Vec::new())),
             (None, 0) => Call::time("post", start, || user.call(chat, POST, &post())),
@@ -97,10 +112,18 @@ impl Call {
     }
 
     /// Submits a transfer once, with a new key as wallets do, from one of ten client addresses.
-    pub(super) fn transfer(victim: &Victim, pool: Address, arguments: &[Cbor], number: u32, start: Instant) -> Call {
+    pub(super) fn transfer(
+        victim: &Victim,
+        pool: Address,
+        arguments: &[Cbor],
+        number: u32,
+        start: Instant,
+    ) -> Call {
         let [last, ..] = (number % 10).to_le_bytes();
         Call::time("transfer", start, || {
-            let wallet = victim.user(WALLETS.saturating_add(number))?.located(Ipv4Addr::new(198, 51, 100, last));
+            let wallet = victim
+                .user(WALLETS.saturating_add(number))?
+                .located(Ipv4Addr::new(198, 51, 100, last));
             wallet.call(pool, smt_pool::TRANSFER, arguments)
         })
     }

@@ -1,4 +1,5 @@
-//! A shielded pool under the development key, whose proofs can be forged. They cost a replica the same as real ones.
+//! A shielded pool under the development key, whose proofs can be forged. They cost a replica the
+//! same as real ones.
 
 use std::time::Duration;
 
@@ -7,18 +8,23 @@ use ciborium::Value as Cbor;
 use smt_base::clock::Clock;
 use smt_harness::eventually;
 use smt_ledger::objects::{NO_ARGUMENTS, RegistryMethod};
-use smt_pool::{Data, Draft, HEAD, Head, Log, Order, Pool, SpendingKey, Terms, Transfer, VerifyingKey, insecure};
+use smt_pool::{
+    Data, Draft, HEAD, Head, Log, Order, Pool, SpendingKey, Terms, Transfer, VerifyingKey, insecure,
+};
 use smt_types::{Address, Amount, Prices};
 
 use super::user::{User, bytes};
 
-/// A deposit that pays the fees of many thousand transfers, at the highest prices of a development network.
+/// A deposit that pays the fees of many thousand transfers, at the highest prices of a development
+/// network.
 const DEPOSIT: Amount = Amount(1 << 38);
 
-/// The attackers buy a little over half of the shard's storage, which doubles its price eight or nine times.
+/// The attackers buy a little over half of the shard's storage, which doubles its price eight or
+/// nine times.
 const DOUBLINGS: u8 = 10;
 
-/// A forger's transfers are valid for so much longer than a wallet's, because all are made from one draft.
+/// A forger's transfers are valid for so much longer than a wallet's, because all are made from one
+/// draft.
 const LONGER_MS: u64 = 50 * 60_000;
 
 /// Longest wait for an entry of the pool's log.
@@ -34,11 +40,16 @@ pub(crate) struct Founder {
 impl Founder {
     /// Publishes the program and creates an empty pool, which the user owns.
     pub(crate) fn new(user: User, prices: Option<Prices>) -> Result<Founder> {
-        let (fee, unit_price) = prices.map_or((Amount::ZERO, 0), |prices| (prices.fee, prices.unit_price.0));
+        let (fee, unit_price) =
+            prices.map_or((Amount::ZERO, 0), |prices| (prices.fee, prices.unit_price.0));
         let key = VerifyingKey::development().as_bytes().to_vec();
         let terms = Terms { network: [0; 32], key, proving_key: [0; 32], unit_price };
         let arguments = [user.publish(smt_pool::PROGRAM)?, bytes(&terms.to_arguments())];
-        let address = Address(decode(&user.call(user.registry, RegistryMethod::Create as u32, &arguments)?)?);
+        let address = Address(decode(&user.call(
+            user.registry,
+            RegistryMethod::Create as u32,
+            &arguments,
+        )?)?);
         Ok(Founder {
             pool: Pool { address, terms, fee, doublings: DOUBLINGS },
             user,
@@ -53,14 +64,22 @@ impl Founder {
     }
 
     fn read<T: Data>(&self, method: u32, arguments: &[u8]) -> Result<T> {
-        decode(&self.user.read(self.pool.address, method, &ciborium::from_reader::<Vec<Cbor>, _>(arguments)?)?)
+        decode(&self.user.read(
+            self.pool.address,
+            method,
+            &ciborium::from_reader::<Vec<Cbor>, _>(arguments)?,
+        )?)
     }
 
     /// Waits until the log has exactly so many entries.
     pub(crate) fn head(&self, entries: usize) -> Result<Head> {
         eventually("the pool has an entry for each deposit and transfer", PATIENCE, || {
             let head: Head = self.read(HEAD, NO_ARGUMENTS)?;
-            ensure!(head.entries as usize == entries, "it has {} instead of {entries}", head.entries);
+            ensure!(
+                head.entries as usize == entries,
+                "it has {} instead of {entries}",
+                head.entries
+            );
             Ok(head)
         })
     }
@@ -72,7 +91,14 @@ impl Founder {
         let payee = SpendingKey::from_seed(&[2; 32]).viewing_key().address();
         let order = Order::Send { payee, amount: Amount(5), memo: String::new() };
         let time_ms = (Clock::start().now() / 1_000).saturating_add(LONGER_MS);
-        let draft = Draft::new(&self.pool, &log, &self.key, &log.scan(&self.key.viewing_key()), &order, time_ms)?;
+        let draft = Draft::new(
+            &self.pool,
+            &log,
+            &self.key,
+            &log.scan(&self.key.viewing_key()),
+            &order,
+            time_ms,
+        )?;
         Ok(Forger { pool: self.pool.clone(), log, draft, entries })
     }
 }

@@ -1,5 +1,5 @@
-//! Attacks on a follower's endpoint, by strangers without money. The follower takes this machine for a proxy, so each stranger has an
-//! address of his own and meets the usual limits.
+//! Attacks on a follower's endpoint, by strangers without money. The follower takes this machine
+//! for a proxy, so each stranger has an address of his own and meets the usual limits.
 
 use std::collections::VecDeque;
 use std::net::{SocketAddr, TcpStream};
@@ -24,14 +24,19 @@ pub(super) const REQUESTS: [(&str, Request); 5] = [
     }),
     ("reads that wait for the future", |user, chat| {
         let mut read = user.reading(chat, MESSAGES, &newest());
-        read.as_object_mut().map(|fields| fields.insert("after".into(), u64::MAX.to_string().into()));
+        read.as_object_mut()
+            .map(|fields| fields.insert("after".into(), u64::MAX.to_string().into()));
         batch("smt_readObject", || read.clone())
     }),
     ("long answers that nobody reads", |user, chat| {
         batch("smt_getObjectState", || json!({ "object": user.text(&chat) }))
     }),
-    ("long texts for numbers", |_, _| call("smt_submitOperation", json!({ "timeout_ms": "\x7f".repeat(1_000_000) }))),
-    ("lists of empty objects", |_, _| call("smt_getAccount", json!({ "address": vec![json!({}); 300_000] }))),
+    ("long texts for numbers", |_, _| {
+        call("smt_submitOperation", json!({ "timeout_ms": "\x7f".repeat(1_000_000) }))
+    }),
+    ("lists of empty objects", |_, _| {
+        call("smt_getAccount", json!({ "address": vec![json!({}); 300_000] }))
+    }),
 ];
 
 fn call(method: &str, params: Value) -> String {
@@ -42,7 +47,8 @@ fn batch(method: &str, params: impl Fn() -> Value) -> String {
     format!("[{}]", (0..BATCH).map(|_| call(method, params())).collect::<Vec<_>>().join(","))
 }
 
-/// The rounds of the stranger with this number. Each sends a request, and leaves its connection open.
+/// The rounds of the stranger with this number. Each sends a request, and leaves its connection
+/// open.
 pub(super) fn rounds(
     rpc: SocketAddr,
     number: u32,

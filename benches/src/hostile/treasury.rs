@@ -1,7 +1,8 @@
 //! The attackers' gas.
 //!
-//! How fast an attack spends gas depends on the machine and on the other attacks. So no amount is fixed in advance: a banker keeps each payer
-//! supplied for a few seconds. When the refills end, the payers run dry by themselves.
+//! How fast an attack spends gas depends on the machine and on the other attacks. So no amount is
+//! fixed in advance: a banker keeps each payer supplied for a few seconds. When the refills end,
+//! the payers run dry by themselves.
 
 use std::time::Duration;
 
@@ -40,7 +41,8 @@ struct Account {
 impl Account {
     /// Notes the payer's balance, and returns the refill that it needs.
     fn refill(&mut self, balance: u64) -> Option<u64> {
-        self.pace = self.pace.saturating_mul(3).saturating_add(self.balance.saturating_sub(balance)) / 4;
+        self.pace =
+            self.pace.saturating_mul(3).saturating_add(self.balance.saturating_sub(balance)) / 4;
         // A payer cannot spend its last `CALL_GAS`.
         let stock = self.pace.saturating_mul(ROUNDS).saturating_add(LEAST_GAS - CALL_GAS);
         let is_low = balance.saturating_sub(CALL_GAS) < stock / 2;
@@ -62,7 +64,8 @@ impl Treasury {
     pub(super) fn open(mut banker: User, prices: Prices, payers: Vec<Address>) -> Result<Treasury> {
         banker.buy(UNITS)?;
         banker.buy_gas(&prices, GAS)?;
-        let mut treasury = Treasury { banker, prices, accounts: vec![Account::default(); payers.len()], payers };
+        let mut treasury =
+            Treasury { banker, prices, accounts: vec![Account::default(); payers.len()], payers };
         eventually("all attackers have gas", PATIENCE, || {
             let dry = treasury.refill()?;
             ensure!(dry == 0, "{dry} of their payers have none");
@@ -71,7 +74,8 @@ impl Treasury {
         Ok(treasury)
     }
 
-    /// Refills the payers that run low. Returns how many could not pay for a call. A refill that fails is repeated in the next round.
+    /// Refills the payers that run low. Returns how many could not pay for a call. A refill that
+    /// fails is repeated in the next round.
     pub(super) fn refill(&mut self) -> Result<usize> {
         let (banker, balances) = (&self.banker, self.banker.gas(&self.payers)?);
         let all = self.payers.iter().zip(&mut self.accounts).zip(&balances);
@@ -91,12 +95,17 @@ impl Treasury {
         Ok(count_dry(&self.gas(&self.payers)?))
     }
 
-    /// The price of all gas that the banker and the payers have, plus the money of those that are objects. Refills do not change it.
+    /// The price of all gas that the banker and the payers have, plus the money of those that are
+    /// objects. Refills do not change it.
     pub(super) fn worth(&self) -> Result<u64> {
         let holders = [&self.payers[..], &[self.banker.address()]].concat();
-        let gas = self.prices.price_of_gas(self.gas(&holders)?.iter().sum()).context("too much gas")?;
-        let objects: Vec<_> = self.payers.iter().copied().filter(|payer| payer.is_object()).collect();
-        let money = eventually("a replica tells what money is left", PATIENCE, || self.banker.money(&objects))?;
+        let gas =
+            self.prices.price_of_gas(self.gas(&holders)?.iter().sum()).context("too much gas")?;
+        let objects: Vec<_> =
+            self.payers.iter().copied().filter(|payer| payer.is_object()).collect();
+        let money = eventually("a replica tells what money is left", PATIENCE, || {
+            self.banker.money(&objects)
+        })?;
         Ok(gas.0.saturating_add(money))
     }
 }
@@ -116,7 +125,10 @@ mod tests {
             for round in 0..100 {
                 balance += account.refill(balance).unwrap_or(0);
                 assert!(balance <= LEAST_GAS + (ROUNDS + 1) * appetite);
-                assert!(round < 10 || balance - CALL_GAS >= appetite, "{balance} for {appetite} in round {round}");
+                assert!(
+                    round < 10 || balance - CALL_GAS >= appetite,
+                    "{balance} for {appetite} in round {round}"
+                );
                 balance -= appetite.min(balance - CALL_GAS);
             }
         }

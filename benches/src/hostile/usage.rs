@@ -25,7 +25,11 @@ impl Usage {
     /// Reads it from the replica's process and state directory.
     pub(super) fn of(pid: u32, state: &Path) -> Result<Usage> {
         let reading = Reading::of(pid)?;
-        Ok(Usage { memory: reading.resident, memory_peak: reading.resident_max, disk: disk_bytes(state) })
+        Ok(Usage {
+            memory: reading.resident,
+            memory_peak: reading.resident_max,
+            disk: disk_bytes(state),
+        })
     }
 }
 
@@ -44,9 +48,11 @@ impl BudgetUse {
         let metrics = probe::metrics(&format!("http://{rpc}"), "smt_budget_used_total")?;
         let seconds = |of: &str, per_second| {
             let used = metrics.iter().find(|(name, _)| name.contains(of));
-            used.map(|(_, used)| used / to_f64(per_second)).with_context(|| format!("{rpc} reports no budget of {of}"))
+            used.map(|(_, used)| used / to_f64(per_second))
+                .with_context(|| format!("{rpc} reports no budget of {of}"))
         };
-        let (fuel_s, bytes_s) = (seconds("fuel", limits.fuel_per_second)?, seconds("bytes", limits.bytes_per_second)?);
+        let (fuel_s, bytes_s) =
+            (seconds("fuel", limits.fuel_per_second)?, seconds("bytes", limits.bytes_per_second)?);
         Ok(BudgetUse { at: Instant::now(), fuel_s, bytes_s })
     }
 
@@ -56,7 +62,8 @@ impl BudgetUse {
 
     /// The share of the fuel or of the bytes that was used in between, whichever is higher.
     pub(super) fn share_since(&self, earlier: &BudgetUse) -> f64 {
-        (self.fuel_s - earlier.fuel_s).max(self.bytes_s - earlier.bytes_s) / self.seconds_since(earlier)
+        (self.fuel_s - earlier.fuel_s).max(self.bytes_s - earlier.bytes_s)
+            / self.seconds_since(earlier)
     }
 }
 
@@ -68,9 +75,11 @@ fn disk_bytes(path: &Path) -> u64 {
     }
 }
 
-/// The mean of the last quarter over that of the quarter before, at the replica where it is highest.
+/// The mean of the last quarter over that of the quarter before, at the replica where it is
+/// highest.
 ///
-/// A store's size is a sawtooth. So the size of whichever is largest would seem to grow when their compactions drift apart.
+/// A store's size is a sawtooth. So the size of whichever is largest would seem to grow when their
+/// compactions drift apart.
 pub(super) fn growth(replicas: &[Vec<u64>]) -> f64 {
     let of_one = |values: &Vec<u64>| {
         let mut quarters = values.rchunks((values.len() / 4).max(1));

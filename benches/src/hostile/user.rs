@@ -14,13 +14,15 @@ use smt_api::schema::{Account, GasInfo};
 use smt_base::clock::Clock;
 use smt_harness::eventually;
 use smt_ledger::objects::{
-    MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod, funding_memo, gas_memo, program_hash, registry_of,
+    MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod, funding_memo, gas_memo, program_hash,
+    registry_of,
 };
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
 use smt_types::{
-    Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payer, Payment, Prices, Seq, ShardAddress,
+    Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payer, Payment, Prices, Seq,
+    ShardAddress,
 };
 
 use crate::network::target::{client, forward, receive, retry, send};
@@ -71,7 +73,8 @@ pub(super) fn encode(arguments: &[Cbor]) -> Vec<u8> {
     encoded
 }
 
-/// Waits for the replies to a batch, and puts them in the order of its calls. If the endpoint refuses the whole batch, there is one.
+/// Waits for the replies to a batch, and puts them in the order of its calls. If the endpoint
+/// refuses the whole batch, there is one.
 pub(super) fn replies(stream: TcpStream) -> Result<Vec<Value>> {
     let mut replies = match receive(stream)? {
         Value::Array(replies) => replies,
@@ -99,7 +102,18 @@ impl User {
     pub(crate) fn new(key: SecretKey, network: NetworkId, rpc: SocketAddr) -> User {
         let (registry, prefix) = (registry_of(ShardAddress::ROOT), Hrp::Dev);
         let (patience, payer) = (Duration::ZERO, Payer::Object);
-        User { key, network, rpc, client: client(rpc), payments: 0, registry, prefix, patience, payer, origin: None }
+        User {
+            key,
+            network,
+            rpc,
+            client: client(rpc),
+            payments: 0,
+            registry,
+            prefix,
+            patience,
+            payer,
+            origin: None,
+        }
     }
 
     /// The same in any network. Its endpoint must belong to `shard`.
@@ -122,7 +136,8 @@ impl User {
         User { payer: Payer::Caller, ..self }
     }
 
-    /// Sends its calls through the proxy, so that they meet the limits of one client address. It does not resubmit them.
+    /// Sends its calls through the proxy, so that they meet the limits of one client address. It
+    /// does not resubmit them.
     pub(super) fn located(self, origin: Ipv4Addr) -> User {
         User { origin: Some(origin), ..self }
     }
@@ -134,7 +149,8 @@ impl User {
 
     /// Pays, and waits until that is final.
     pub(crate) fn pay(&mut self, payee: Address, amount: Amount, memo: Vec<u8>) -> Result<()> {
-        let payment = Payment::new(self.network, self.key.public(), Seq(self.payments), payee, amount);
+        let payment =
+            Payment::new(self.network, self.key.public(), Seq(self.payments), payee, amount);
         let payment = Payment { memo: Bounded::truncated(memo), ..payment }.sign(&self.key);
         self.payments = self.payments.saturating_add(1);
         let params = json!({ "payment": hex::encode(payment.to_bytes()), "wait": "final" });
@@ -146,8 +162,12 @@ impl User {
         let own = self.address();
         self.pay(self.registry, OFFER, funding_memo(&own, Some(units)).into())?;
         eventually("the registry has sold storage", PATIENCE, || {
-            let quota = self.client.call_value("smt_getQuota", json!({ "address": self.text(&own) }))?;
-            ensure!(quota.get("units").and_then(Value::as_u64) == Some(units.into()), "the quota is {quota}");
+            let quota =
+                self.client.call_value("smt_getQuota", json!({ "address": self.text(&own) }))?;
+            ensure!(
+                quota.get("units").and_then(Value::as_u64) == Some(units.into()),
+                "the quota is {quota}"
+            );
             Ok(())
         })
     }
@@ -168,14 +188,17 @@ impl User {
 
     /// The gas that keys or objects have.
     pub(super) fn gas(&self, holders: &[Address]) -> Result<Vec<u64>> {
-        let queries: Vec<_> = holders.iter().map(|holder| json!({ "address": self.text(holder) })).collect();
-        let balance = |reply| Ok(serde_json::from_value::<GasInfo>(result_of(reply)?.clone())?.balance.0);
+        let queries: Vec<_> =
+            holders.iter().map(|holder| json!({ "address": self.text(holder) })).collect();
+        let balance =
+            |reply| Ok(serde_json::from_value::<GasInfo>(result_of(reply)?.clone())?.balance.0);
         self.batch("smt_getGas", &queries)?.iter().map(balance).collect()
     }
 
     /// The money that these addresses have together.
     pub(super) fn money(&self, addresses: &[Address]) -> Result<u64> {
-        let queries: Vec<_> = addresses.iter().map(|address| json!({ "address": self.text(address) })).collect();
+        let queries: Vec<_> =
+            addresses.iter().map(|address| json!({ "address": self.text(address) })).collect();
         let is_unknown = |error: &RpcError| error.kind == ErrorKind::UnknownAccount;
         let balance = |reply| match result_of(reply) {
             Err(error) if error.downcast_ref::<RpcError>().is_some_and(is_unknown) => anyhow::Ok(0),
@@ -185,19 +208,38 @@ impl User {
     }
 
     /// Calls the registry about a key or an object. The numbers are the further arguments.
-    pub(super) fn manage(&self, method: RegistryMethod, holder: Address, numbers: &[u64]) -> Result<()> {
+    pub(super) fn manage(
+        &self,
+        method: RegistryMethod,
+        holder: Address,
+        numbers: &[u64],
+    ) -> Result<()> {
         let (registry, method, arguments) = self.management(method, holder, numbers);
         self.call(registry, method, &arguments).map(drop)
     }
 
     /// That call, for a batch.
-    pub(super) fn management(&self, method: RegistryMethod, holder: Address, numbers: &[u64]) -> Invocation {
-        let arguments = [bytes(&holder.0)].into_iter().chain(numbers.iter().copied().map(Cbor::from));
+    pub(super) fn management(
+        &self,
+        method: RegistryMethod,
+        holder: Address,
+        numbers: &[u64],
+    ) -> Invocation {
+        let arguments =
+            [bytes(&holder.0)].into_iter().chain(numbers.iter().copied().map(Cbor::from));
         (self.registry, method as u32, arguments.collect())
     }
 
-    /// The parameters of `smt_submitOperation` for a call in a new lane. It can run only with seq 0.
-    pub(super) fn sign(&self, object: Address, method: u32, arguments: &[Cbor], seq: Seq, timeout_ms: u32) -> Value {
+    /// The parameters of `smt_submitOperation` for a call in a new lane. It can run only with
+    /// seq 0.
+    pub(super) fn sign(
+        &self,
+        object: Address,
+        method: u32,
+        arguments: &[Cbor],
+        seq: Seq,
+        timeout_ms: u32,
+    ) -> Value {
         let operation = Operation {
             network: self.network,
             object,
@@ -220,11 +262,16 @@ impl User {
 
     fn answer(&self, method: &'static str, params: &Value) -> Result<Vec<u8>> {
         let result = if self.origin.is_some() {
-            result_of(self.batch(method, std::slice::from_ref(params))?.first().context("no reply")?)?.clone()
+            result_of(
+                self.batch(method, std::slice::from_ref(params))?.first().context("no reply")?,
+            )?
+            .clone()
         } else {
             retry(Instant::now(), self.patience, || self.client.call_value(method, params.clone()))?
         };
-        Ok(hex::decode(result.get("answer").and_then(Value::as_str).context("a result without an answer")?)?)
+        Ok(hex::decode(
+            result.get("answer").and_then(Value::as_str).context("a result without an answer")?,
+        )?)
     }
 
     /// Sends calls without waiting for their outcomes.
@@ -233,8 +280,16 @@ impl User {
     }
 
     /// The parameters of `smt_submitOperation` for each of these calls.
-    pub(super) fn sign_all(&self, calls: impl Iterator<Item = Invocation>, timeout_ms: u32) -> Vec<Value> {
-        calls.map(|(object, method, arguments)| self.sign(object, method, &arguments, Seq(0), timeout_ms)).collect()
+    pub(super) fn sign_all(
+        &self,
+        calls: impl Iterator<Item = Invocation>,
+        timeout_ms: u32,
+    ) -> Vec<Value> {
+        calls
+            .map(|(object, method, arguments)| {
+                self.sign(object, method, &arguments, Seq(0), timeout_ms)
+            })
+            .collect()
     }
 
     /// Calls a getter.
@@ -267,7 +322,11 @@ impl User {
     pub(crate) fn publish(&self, module: &[u8]) -> Result<Cbor> {
         let (program, mut parts) = (bytes(&program_hash(module).0), 0u32);
         for part in module.chunks(PART_BYTES) {
-            self.call(self.registry, RegistryMethod::Upload as u32, &[program.clone(), parts.into(), bytes(part)])?;
+            self.call(
+                self.registry,
+                RegistryMethod::Upload as u32,
+                &[program.clone(), parts.into(), bytes(part)],
+            )?;
             parts = parts.saturating_add(1);
         }
         self.call(self.registry, RegistryMethod::Publish as u32, &[program.clone(), parts.into()])?;
@@ -276,9 +335,13 @@ impl User {
 
     /// Creates an object with `units` of storage from the user's own quota.
     pub(crate) fn create(&self, program: &Cbor, units: u32) -> Result<Address> {
-        let answer = self.call(self.registry, RegistryMethod::Create as u32, std::slice::from_ref(program))?;
+        let answer =
+            self.call(self.registry, RegistryMethod::Create as u32, std::slice::from_ref(program))?;
         let answer: Cbor = ciborium::from_reader(answer.as_slice())?;
-        let object = answer.as_bytes().and_then(|bytes| bytes.as_slice().try_into().ok()).context("no address")?;
+        let object = answer
+            .as_bytes()
+            .and_then(|bytes| bytes.as_slice().try_into().ok())
+            .context("no address")?;
         let object = Address(object);
         if let more @ 1.. = units.saturating_sub(1) {
             self.manage(RegistryMethod::Assign, object, &[more.into()])?;

@@ -1,4 +1,5 @@
-//! The shard under attack, and `smt-bench attack`, which attacks a shard that somebody else has started.
+//! The shard under attack, and `smt-bench attack`, which attacks a shard that somebody else has
+//! started.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -13,7 +14,8 @@ use super::treasury::{self, Treasury};
 use super::user::{User, join};
 use crate::network::target::Target;
 
-/// The user who hands out the attackers' gas. Those before it are the attackers of [`ATTACKS`], from 1 on.
+/// The user who hands out the attackers' gas. Those before it are the attackers of [`ATTACKS`],
+/// from 1 on.
 const BANKER: u32 = 20;
 
 /// The first of the users who attack honest objects.
@@ -25,7 +27,8 @@ pub struct Options {
     /// The replicas of one shard of your own network, which has prices.
     #[arg(long, value_name = "HOST:PORT,…", value_delimiter = ',', required = true)]
     endpoints: Vec<SocketAddr>,
-    /// The attackers use the 32 load accounts from this one on. Each needs 2^44 base units, and must not have paid yet.
+    /// The attackers use the 32 load accounts from this one on. Each needs 2^44 base units, and
+    /// must not have paid yet.
     #[arg(long, value_name = "N")]
     first_account: u32,
     /// Seconds, from the line `armed` on.
@@ -74,7 +77,9 @@ impl Victim {
     pub(super) fn arm(&self) -> Result<Vec<Armed>> {
         std::thread::scope(|scope| {
             let prepare = |(attack, number): (&'static Attack, u32)| {
-                scope.spawn(move || attack.arm(self.user(number)?.patient(), &self.prices()?).context(attack.name))
+                scope.spawn(move || {
+                    attack.arm(self.user(number)?.patient(), &self.prices()?).context(attack.name)
+                })
             };
             let threads: Vec<_> = ATTACKS.iter().zip(1..).map(prepare).collect();
             threads.into_iter().map(join).collect()
@@ -87,8 +92,14 @@ impl Victim {
         Treasury::open(self.user(BANKER)?.patient(), self.prices()?, payers)
     }
 
-    /// Runs one attack to the end. Replicas may be down, so a round that fails is repeated by another stranger.
-    fn persist(&self, mut attack: Armed, index: u32, options: &Options) -> Result<(&'static str, Rounds)> {
+    /// Runs one attack to the end. Replicas may be down, so a round that fails is repeated by
+    /// another stranger.
+    fn persist(
+        &self,
+        mut attack: Armed,
+        index: u32,
+        options: &Options,
+    ) -> Result<(&'static str, Rounds)> {
         let (start, mut rounds) = (Instant::now(), Rounds::default());
         let left = || Duration::from_secs(options.duration).saturating_sub(start.elapsed());
         for attempt in (0..u32::MAX).take_while(|_| !left().is_zero()) {
@@ -106,7 +117,8 @@ impl Victim {
         Ok((attack.name, rounds))
     }
 
-    /// The treasury's refills as one more attack. The banker takes the replicas in turn, because each may be down.
+    /// The treasury's refills as one more attack. The banker takes the replicas in turn, because
+    /// each may be down.
     fn refills(&self, mut treasury: Treasury) -> Armed {
         let mut endpoints = self.endpoints.clone().into_iter().cycle();
         let round = Box::new(move |_: &User, _| {
@@ -117,7 +129,8 @@ impl Victim {
     }
 }
 
-/// Prints `armed`, attacks, and prints the rounds of each attack as JSON. Afterwards the attackers' scheduled calls use up their last gas.
+/// Prints `armed`, attacks, and prints the rounds of each attack as JSON. Afterwards the attackers'
+/// scheduled calls use up their last gas.
 ///
 /// # Errors
 /// The endpoints are not those of one shard, or an attack cannot be prepared.
@@ -125,9 +138,19 @@ pub fn run(options: &Options) -> Result<()> {
     let urls: Vec<String> = options.endpoints.iter().map(|rpc| format!("http://{rpc}")).collect();
     let Target { genesis, endpoints, .. } = Target::at(&urls, None)?;
     let index = endpoints.first().context("no endpoints")?.shard;
-    ensure!(endpoints.iter().all(|endpoint| endpoint.shard == index), "the endpoints belong to different shards");
-    let shard = ShardAddress::all(genesis.level).find(|shard| shard.index() == index).context("no such shard")?;
-    let victim = &Victim { genesis, shard, endpoints: options.endpoints.clone(), first_account: options.first_account };
+    ensure!(
+        endpoints.iter().all(|endpoint| endpoint.shard == index),
+        "the endpoints belong to different shards"
+    );
+    let shard = ShardAddress::all(genesis.level)
+        .find(|shard| shard.index() == index)
+        .context("no such shard")?;
+    let victim = &Victim {
+        genesis,
+        shard,
+        endpoints: options.endpoints.clone(),
+        first_account: options.first_account,
+    };
     let mut armed = victim.arm()?;
     armed.push(victim.refills(victim.fund(&armed)?));
     println!("armed");

@@ -1,7 +1,8 @@
 //! The load accounts: their keys, what each pays next, and what their balances must be in the end.
 //!
-//! Payment `seq` of an account follows from the run's seed, the account and the seq. So only the signature (64 bytes) of a payment signed in
-//! advance is kept, and a payment that is sent again has the same bytes.
+//! Payment `seq` of an account follows from the run's seed, the account and the seq. So only the
+//! signature (64 bytes) of a payment signed in advance is kept, and a payment that is sent again
+//! has the same bytes.
 
 use std::collections::HashMap;
 
@@ -49,7 +50,8 @@ pub struct Accounts {
     sent: Vec<u64>,
     received: Vec<u64>,
     signed: Signed,
-    /// The signatures of open payments that were not made in advance, by account. Sending a payment again must be cheap.
+    /// The signatures of open payments that were not made in advance, by account. Sending a payment
+    /// again must be cheap.
     signed_live: HashMap<u32, Signature>,
 }
 
@@ -62,7 +64,8 @@ struct Signed {
 }
 
 impl Accounts {
-    /// Derives all keys with all cores; `keys(i)` is account i of every shard, in shard order, by the network's own rule.
+    /// Derives all keys with all cores; `keys(i)` is account i of every shard, in shard order, by
+    /// the network's own rule.
     pub fn derive(
         network: NetworkId,
         level: u8,
@@ -72,9 +75,11 @@ impl Accounts {
     ) -> Accounts {
         let shards = ShardAddress::all(level).count();
         let numbers: Vec<u32> = (0..per_shard).collect();
-        let mut derived: Vec<_> = in_parallel(&numbers, |i| keys(*i)).into_iter().map(Vec::into_iter).collect();
-        let keys: Vec<SecretKey> =
-            (0..shards).flat_map(|_| derived.iter_mut().filter_map(Iterator::next).collect::<Vec<_>>()).collect();
+        let mut derived: Vec<_> =
+            in_parallel(&numbers, |i| keys(*i)).into_iter().map(Vec::into_iter).collect();
+        let keys: Vec<SecretKey> = (0..shards)
+            .flat_map(|_| derived.iter_mut().filter_map(Iterator::next).collect::<Vec<_>>())
+            .collect();
         let addresses = keys.iter().map(|key| key.public().address()).collect();
         let zeros = vec![0; keys.len()];
         Accounts {
@@ -142,7 +147,8 @@ impl Accounts {
         let draw = mix(self.plan.seed ^ mix(u64::from(account) ^ mix(seq)));
         let [a, b, c, d, e, f, g, h] = draw.to_le_bytes();
         let cross = self.shards > 1 && below(u16::from_le_bytes([a, b]), self.plan.cross_share);
-        let hot = self.plan.hot_accounts > 0 && below(u16::from_le_bytes([c, d]), self.plan.hot_share);
+        let hot =
+            self.plan.hot_accounts > 0 && below(u16::from_le_bytes([c, d]), self.plan.hot_share);
         let home = self.shard_of(account);
         let second = mix(draw);
         let shard = if cross {
@@ -160,20 +166,28 @@ impl Accounts {
             let next = chosen.saturating_add(1).checked_rem(self.per_shard).unwrap_or(0);
             payee = first.saturating_add(next);
         }
-        let amount = u64::from(u32::from_le_bytes([e, f, g, h])).checked_rem(AMOUNT_MAX).unwrap_or(0).saturating_add(1);
+        let amount = u64::from(u32::from_le_bytes([e, f, g, h]))
+            .checked_rem(AMOUNT_MAX)
+            .unwrap_or(0)
+            .saturating_add(1);
         Planned { payee, amount, cross }
     }
 
     fn payment(&self, account: u32, seq: u64) -> Option<(Payment, &SecretKey)> {
         let key = self.keys.get(index(account))?;
         let planned = self.planned(account, seq);
-        let payment =
-            Payment::new(self.network, key.public(), Seq(seq), self.address(planned.payee), Amount(planned.amount));
+        let payment = Payment::new(
+            self.network,
+            key.public(),
+            Seq(seq),
+            self.address(planned.payee),
+            Amount(planned.amount),
+        );
         Some((payment, key))
     }
 
-    /// Signs the next payments of every account, so that `total` payments of the run (bounded by `max`) find their signature made. Answers
-    /// how many were signed.
+    /// Signs the next payments of every account, so that `total` payments of the run (bounded by
+    /// `max`) find their signature made. Answers how many were signed.
     pub fn sign_ahead(&mut self, total: u64, max: u64) -> u64 {
         let accounts = u64::from(self.len()).max(1);
         // One more than the mean: accounts are used in turn, but not in step.
@@ -183,12 +197,14 @@ impl Accounts {
         let indices: Vec<u32> = (0..self.len()).collect();
         let made = in_parallel(&indices, |account| {
             let first = from.get(index(*account)).copied().unwrap_or_default();
-            let sign = |seq| self.payment(*account, seq).map(|(payment, key)| payment.sign(key).signature);
+            let sign =
+                |seq| self.payment(*account, seq).map(|(payment, key)| payment.sign(key).signature);
             (first..first.saturating_add(per_account)).filter_map(sign).collect::<Vec<_>>()
         });
         let signatures: Vec<_> = made.into_iter().flatten().collect();
         let count = u64::try_from(signatures.len()).unwrap_or(u64::MAX);
-        self.signed = Signed { per_account: usize::try_from(per_account).unwrap_or(0), from, signatures };
+        self.signed =
+            Signed { per_account: usize::try_from(per_account).unwrap_or(0), from, signatures };
         count
     }
 
@@ -196,7 +212,9 @@ impl Accounts {
     pub fn next_payment(&mut self, account: u32) -> Option<(SignedPayment, bool)> {
         let seq = self.next_seq(account);
         let (payment, key) = self.payment(account, seq)?;
-        if let Some(signature) = self.signed.get(account, seq).or_else(|| self.signed_live.get(&account).copied()) {
+        if let Some(signature) =
+            self.signed.get(account, seq).or_else(|| self.signed_live.get(&account).copied())
+        {
             return Some((SignedPayment { payment, signature }, false));
         }
         let signed = payment.sign(key);
@@ -229,8 +247,12 @@ impl Accounts {
 impl Signed {
     fn get(&self, account: u32, seq: u64) -> Option<Signature> {
         let first = self.from.get(index(account))?;
-        let offset = usize::try_from(seq.checked_sub(*first)?).ok().filter(|offset| *offset < self.per_account)?;
-        self.signatures.get(index(account).checked_mul(self.per_account)?.checked_add(offset)?).copied()
+        let offset = usize::try_from(seq.checked_sub(*first)?)
+            .ok()
+            .filter(|offset| *offset < self.per_account)?;
+        self.signatures
+            .get(index(account).checked_mul(self.per_account)?.checked_add(offset)?)
+            .copied()
     }
 }
 
@@ -293,7 +315,8 @@ pub(crate) mod tests {
         })
     }
 
-    pub(crate) const PLAN: Plan = Plan { seed: 3, cross_share: 0.0, hot_share: 0.0, hot_accounts: 0 };
+    pub(crate) const PLAN: Plan =
+        Plan { seed: 3, cross_share: 0.0, hot_share: 0.0, hot_accounts: 0 };
 
     #[test]
     fn shares_are_as_asked_and_nobody_pays_himself() {
@@ -305,7 +328,10 @@ pub(crate) mod tests {
                 let planned = accounts.planned(account, seq);
                 assert_ne!(planned.payee, account);
                 assert!((1..=AMOUNT_MAX).contains(&planned.amount));
-                assert_eq!(planned.cross, accounts.shard_of(planned.payee) != accounts.shard_of(account));
+                assert_eq!(
+                    planned.cross,
+                    accounts.shard_of(planned.payee) != accounts.shard_of(account)
+                );
                 all += 1;
                 cross += u32::from(planned.cross);
                 hot += u32::from(planned.payee % 50 < 4);
@@ -344,7 +370,10 @@ pub(crate) mod tests {
         }
         let sum: i128 = (0..5).map(|account| accounts.expected(account).0).sum();
         assert_eq!(sum, 0);
-        assert_eq!((0..5).map(|account| accounts.expected(account).1).collect::<Vec<_>>(), [2, 2, 0, 0, 1]);
+        assert_eq!(
+            (0..5).map(|account| accounts.expected(account).1).collect::<Vec<_>>(),
+            [2, 2, 0, 0, 1]
+        );
         accounts.start_at(2, 9);
         assert_eq!((accounts.next_seq(2), accounts.paid(2)), (9, 0));
     }

@@ -54,23 +54,35 @@ impl Caller {
         let [object, name, arguments @ ..] = options.call.as_slice() else { return Ok(None) };
         let address: smt_client::Address = object.parse()?;
         let shard = address.within(target.hrp())?.shard(target.genesis.level).index();
-        let (client, query) = (&target.first(shard)?.client, ObjectQuery { object: object.clone().into() });
-        let info = retry(std::time::Instant::now(), options.give_up(), || client.call::<GetObject>(&query))?;
+        let (client, query) =
+            (&target.first(shard)?.client, ObjectQuery { object: object.clone().into() });
+        let info = retry(std::time::Instant::now(), options.give_up(), || {
+            client.call::<GetObject>(&query)
+        })?;
         let description = Description::read(&info.description).map_err(|error| anyhow!(error))?;
-        let mutators = description.methods.iter().filter(|method| method.kind == MethodKind::Mutator);
+        let mutators =
+            description.methods.iter().filter(|method| method.kind == MethodKind::Mutator);
         let method = mutators.clone().find(|method| method.name == *name).with_context(|| {
             let names: Vec<&str> = mutators.map(|method| method.name.as_str()).collect();
-            format!("{name} is no method that changes the object; those are: {}", one_line(&names.join(", ")))
+            format!(
+                "{name} is no method that changes the object; those are: {}",
+                one_line(&names.join(", "))
+            )
         })?;
-        let arguments = smt_api::values::arguments(method, arguments, target.hrp()).map_err(|error| anyhow!(error))?;
+        let arguments = smt_api::values::arguments(method, arguments, target.hrp())
+            .map_err(|error| anyhow!(error))?;
 
         let network = Network::trusted(target.genesis.clone(), target.hash);
         let connect = |url| Connection::builder([url]).network(network.clone()).build();
-        let connections: Vec<Connection> =
-            target.of_shard(shard).map(|endpoint| connect(endpoint.client.url())).collect::<Result<_, _>>()?;
+        let connections: Vec<Connection> = target
+            .of_shard(shard)
+            .map(|endpoint| connect(endpoint.client.url()))
+            .collect::<Result<_, _>>()?;
         let keys = accounts.keys().iter().take(CALLERS).map(|key| Key::from(key.clone()));
-        let objects: Vec<SharedObject> =
-            keys.zip(connections.iter().cycle()).map(|(key, at)| SharedObject::new(at, address, Some(&key))).collect();
+        let objects: Vec<SharedObject> = keys
+            .zip(connections.iter().cycle())
+            .map(|(key, at)| SharedObject::new(at, address, Some(&key)))
+            .collect();
         let (rate, give_up) = (options.call_rate / f64::from(options.part().of), options.give_up());
         let first = objects.first().context("there is no account")?.with_timeout(give_up);
         block_on(first.operate(method.id, &arguments)).context("the first call has failed")?;
@@ -81,27 +93,36 @@ impl Caller {
     pub fn run(&self, step: &Step) -> (Calls, Histogram<u32>) {
         let window = nanos(step.warm_up)..nanos(step.warm_up.saturating_add(step.duration));
         let (start, mut schedule) = (Instant::now(), Schedule::new(0, window.end, self.rate, None));
-        let due = std::iter::from_fn(|| schedule.take(u64::MAX)).take_while(|_| !self.stop.load(Ordering::Relaxed));
-        let calls = stream::iter(due.zip(self.objects.iter().cycle())).then(|(due, object)| async move {
-            // Even an empty sleep lasts until the timer's next millisecond.
-            if let Some(early) = Duration::from_nanos(due).checked_sub(start.elapsed()) {
-                sleep(early).await;
-            }
-            (due, object)
-        });
+        let due = std::iter::from_fn(|| schedule.take(u64::MAX))
+            .take_while(|_| !self.stop.load(Ordering::Relaxed));
+        let calls =
+            stream::iter(due.zip(self.objects.iter().cycle())).then(|(due, object)| async move {
+                // Even an empty sleep lasts until the timer's next millisecond.
+                if let Some(early) = Duration::from_nanos(due).checked_sub(start.elapsed()) {
+                    sleep(early).await;
+                }
+                (due, object)
+            });
         let calls = calls.map(|(due, object)| async move {
-            let outcome = match Duration::from_nanos(due).saturating_add(self.give_up).checked_sub(start.elapsed()) {
-                Some(left) => object.with_timeout(left).operate(self.method, &self.arguments).await.map(drop),
+            let outcome = match Duration::from_nanos(due)
+                .saturating_add(self.give_up)
+                .checked_sub(start.elapsed())
+            {
+                Some(left) => {
+                    object.with_timeout(left).operate(self.method, &self.arguments).await.map(drop)
+                }
                 None => Err(Error::new("not_sent", "")),
             };
             (due, nanos(start.elapsed()), outcome)
         });
-        let (mut succeeded, mut failed, mut latencies) = (0_u64, BTreeMap::<String, u64>::new(), histogram());
+        let (mut succeeded, mut failed, mut latencies) =
+            (0_u64, BTreeMap::<String, u64>::new(), histogram());
         block_on(calls.buffer_unordered(self.objects.len()).for_each(|(due, at, outcome)| {
             if let Err(error) = outcome {
                 let kind = one_line(&error.kind);
                 let is_apart = failed.len() < KINDS_MAX || failed.contains_key(&kind);
-                let count = failed.entry(if is_apart { kind } else { "others".into() }).or_default();
+                let count =
+                    failed.entry(if is_apart { kind } else { "others".into() }).or_default();
                 *count = count.saturating_add(1);
             } else {
                 succeeded = succeeded.saturating_add(window.contains(&at).into());
@@ -112,6 +133,14 @@ impl Caller {
             async {}
         }));
         let per_second = to_f64(succeeded) / step.duration.as_secs_f64();
-        (Calls { offered_per_second: self.rate, per_second, failed, latency_ms: percentiles(&latencies) }, latencies)
+        (
+            Calls {
+                offered_per_second: self.rate,
+                per_second,
+                failed,
+                latency_ms: percentiles(&latencies),
+            },
+            latencies,
+        )
     }
 }

@@ -45,7 +45,8 @@ pub fn accounting(counts: &Counts, complete: bool) -> Check {
     let Counts { offered, r#final, expired, timed_out, in_flight_at_end, .. } = counts;
     let rejected = counts.rejected_total();
     let text = format!(
-        "offered {offered} = final {final} + rejected {rejected} + expired {expired} + timed out {timed_out} + in flight {in_flight_at_end}"
+        "offered {offered} = final {final} + rejected {rejected} + expired {expired} + timed out \
+         {timed_out} + in flight {in_flight_at_end}"
     );
     let holds = counts.add_up() && (*in_flight_at_end == 0 || !complete);
     Check { verdict: if holds { Verdict::Pass } else { Verdict::Fail }, text }
@@ -57,7 +58,9 @@ fn conservation(target: &Target) -> Result<String> {
     let want = u128::from(target.genesis.supply().context("the genesis")?.0);
     let mut newest = None;
     for endpoint in &target.endpoints {
-        let cut = retry(began, PATIENCE, || endpoint.client.call::<GetGlobalCut>(&GlobalCutQuery::default()))?;
+        let cut = retry(began, PATIENCE, || {
+            endpoint.client.call::<GetGlobalCut>(&GlobalCutQuery::default())
+        })?;
         let held = cut.supply.0.checked_add(cut.in_flight.0).context("a cut's money overflows")?;
         let held = held.checked_sub(cut.early.0).context("more money is early than there is")?;
         ensure!(
@@ -71,7 +74,10 @@ fn conservation(target: &Target) -> Result<String> {
         newest = newest.max(Some(cut.epoch.0));
     }
     let newest = newest.context("no endpoint to ask")?;
-    Ok(format!("genesis money {want} in the newest cut of all {} replicas (epoch {newest})", target.endpoints.len()))
+    Ok(format!(
+        "genesis money {want} in the newest cut of all {} replicas (epoch {newest})",
+        target.endpoints.len()
+    ))
 }
 
 /// One epoch's header, the same at all replicas of a shard.
@@ -79,25 +85,32 @@ fn equal_roots(target: &Target) -> Result<String> {
     let began = Instant::now();
     let mut told = Vec::new();
     for shard in ShardAddress::all(target.genesis.level) {
-        let clients: Vec<(u8, &Client)> =
-            target.of_shard(shard.index()).map(|endpoint| (endpoint.replica, &endpoint.client)).collect();
+        let clients: Vec<(u8, &Client)> = target
+            .of_shard(shard.index())
+            .map(|endpoint| (endpoint.replica, &endpoint.client))
+            .collect();
         let query = |epoch| SnapshotQuery { shard: ShardWord::from(shard), epoch, round: None };
         let mut epochs = Vec::new();
         for (_, client) in &clients {
-            epochs.push(retry(began, PATIENCE, || client.call::<GetSnapshot>(&query(None)))?.epoch.0);
+            epochs
+                .push(retry(began, PATIENCE, || client.call::<GetSnapshot>(&query(None)))?.epoch.0);
         }
         // The newest that all have.
-        let epoch = epochs.into_iter().min().with_context(|| format!("no endpoint of shard {shard}"))?;
+        let epoch =
+            epochs.into_iter().min().with_context(|| format!("no endpoint of shard {shard}"))?;
         let mut headers = Vec::new();
         for (replica, client) in &clients {
-            let snapshot = retry(began, PATIENCE, || client.call::<GetSnapshot>(&query(Some(Decimal(epoch)))))?;
+            let snapshot = retry(began, PATIENCE, || {
+                client.call::<GetSnapshot>(&query(Some(Decimal(epoch))))
+            })?;
             headers.push((*replica, snapshot.digest, snapshot.state_root));
         }
         for pair in headers.windows(2) {
             if let [(a, digest_a, root_a), (b, digest_b, root_b)] = pair {
                 ensure!(
                     digest_a == digest_b && root_a == root_b,
-                    "shard {shard}, epoch {epoch}: replica {a} has header {digest_a} with root {root_a}, replica {b} {digest_b} with root {root_b}"
+                    "shard {shard}, epoch {epoch}: replica {a} has header {digest_a} with root \
+                     {root_a}, replica {b} {digest_b} with root {root_b}"
                 );
             }
         }
@@ -106,17 +119,21 @@ fn equal_roots(target: &Target) -> Result<String> {
     Ok(format!("equal headers and state roots ({})", told.join("; ")))
 }
 
-/// Receipts of the kept payments, verified here from the genesis' committees. A healthy replica may have pruned the older ones.
+/// Receipts of the kept payments, verified here from the genesis' committees. A healthy replica may
+/// have pruned the older ones.
 fn receipts(target: &Target, ledger: &LoadLedger) -> Check {
     let (samples, began, mut verified) = (ledger.samples(), Instant::now(), 0_usize);
     for sample in samples {
         let mut verify = || {
-            let committee = target.committees.get(usize::try_from(sample.shard)?).context("no such shard")?;
+            let committee =
+                target.committees.get(usize::try_from(sample.shard)?).context("no such shard")?;
             // From the last replica: rarely a gateway or reader of everything.
             let client = &target.of_shard(sample.shard).last().context("no endpoint")?.client;
-            let reply = retry(began, PATIENCE, || match client.call::<GetReceipt>(&ById { id: sample.id.into() }) {
-                Err(error) if error.kind() == Some(ErrorKind::Pruned) => Ok(None),
-                reply => reply.map(Some),
+            let reply = retry(began, PATIENCE, || {
+                match client.call::<GetReceipt>(&ById { id: sample.id.into() }) {
+                    Err(error) if error.kind() == Some(ErrorKind::Pruned) => Ok(None),
+                    reply => reply.map(Some),
+                }
             });
             let Some(reply) = reply? else { return Ok(()) };
             let receipt = Receipt::from_bytes(&reply.receipt.0, MAX_RECEIPT_BYTES)?;
@@ -126,7 +143,10 @@ fn receipts(target: &Target, ledger: &LoadLedger) -> Check {
             Ok(())
         };
         if let Err(error) = verify() {
-            return Check { verdict: Verdict::Fail, text: format!("the receipt of {}: {error:#}", sample.id) };
+            return Check {
+                verdict: Verdict::Fail,
+                text: format!("the receipt of {}: {error:#}", sample.id),
+            };
         }
     }
     let (all, pruned) = (samples.len(), samples.len().saturating_sub(verified));
@@ -134,12 +154,14 @@ fn receipts(target: &Target, ledger: &LoadLedger) -> Check {
     Check { verdict: if verified > 0 { Verdict::Pass } else { Verdict::NotMade }, text }
 }
 
-/// Balances and seqs of a sample, against our own ledger. Waits for money that is on its way to be credited.
+/// Balances and seqs of a sample, against our own ledger. Waits for money that is on its way to be
+/// credited.
 fn balances(target: &Target, ledger: &LoadLedger, initial: &[Held]) -> Check {
     let accounts = ledger.accounts();
     let uncertain = ledger.uncertain();
     if uncertain > 0 {
-        let text = format!("{uncertain} payments have an unknown fate, so no balance can be predicted");
+        let text =
+            format!("{uncertain} payments have an unknown fate, so no balance can be predicted");
         return Check { verdict: Verdict::NotMade, text };
     }
     let stride = accounts.len().div_ceil(ACCOUNTS_MAX).max(1);
@@ -150,11 +172,13 @@ fn balances(target: &Target, ledger: &LoadLedger, initial: &[Held]) -> Check {
         for (account, before) in &sample {
             let Held { balance, seq, .. } = target.account(&accounts.address(*account))?;
             let (change, want_seq) = accounts.expected(*account);
-            let fees = i128::from(accounts.paid(*account)).saturating_mul(target.genesis.limits.fee().0.into());
+            let fees = i128::from(accounts.paid(*account))
+                .saturating_mul(target.genesis.limits.fee().0.into());
             let want = i128::from(before.balance).saturating_add(change).saturating_sub(fees);
             ensure!(
                 (i128::from(balance), seq) == (want, want_seq),
-                "account {account} has balance {balance} and next seq {seq}, our ledger says {want} and {want_seq}"
+                "account {account} has balance {balance} and next seq {seq}, our ledger says \
+                 {want} and {want_seq}"
             );
             paid = paid.saturating_add(accounts.paid(*account));
         }

@@ -1,11 +1,14 @@
 //! One step of load: a thread that sends what is due and enters what comes back into the ledger.
 //!
-//! The thread sleeps until the next payment is due or something comes back, whichever is first. Payments are grouped into calls by
-//! *pulses*: one pulse serves one gateway of each shard, in turn, with everything that is due by then. A pulse of 0 sends every payment as
-//! soon as it is due; at high rates a few milliseconds spare both sides most of the cost per call, and count against us as latency.
+//! The thread sleeps until the next payment is due or something comes back, whichever is first.
+//! Payments are grouped into calls by *pulses*: one pulse serves one gateway of each shard, in
+//! turn, with everything that is due by then. A pulse of 0 sends every payment as soon as it is
+//! due; at high rates a few milliseconds spare both sides most of the cost per call, and count
+//! against us as latency.
 //!
-//! A generator that is short of CPU time must not blame the network. So a turn of its loop sends at most one call to each gateway, and it
-//! reads what has come back before it gives anything up or sends it again.
+//! A generator that is short of CPU time must not blame the network. So a turn of its loop sends at
+//! most one call to each gateway, and it reads what has come back before it gives anything up or
+//! sends it again.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -23,7 +26,8 @@ use crate::result::Second;
 
 /// Longest sleep between checks of retries and deadlines.
 const NAP: u64 = 2_000_000;
-/// Most events entered in one turn: far more than a turn's calls cause, but other clients' news cannot keep payments from being sent.
+/// Most events entered in one turn: far more than a turn's calls cause, but other clients' news
+/// cannot keep payments from being sent.
 const EVENTS_MAX: usize = 4_096;
 
 /// What the sockets deliver. `seen`: when the message was read off the socket.
@@ -82,7 +86,8 @@ pub enum Load {
         /// Payments in flight.
         in_flight: u64,
     },
-    /// One call per shard, and the next ones when all are final. So the size of batches does not depend on how busy the machine is.
+    /// One call per shard, and the next ones when all are final. So the size of batches does not
+    /// depend on how busy the machine is.
     Batches {
         /// Payments in a call.
         size: u64,
@@ -139,7 +144,12 @@ pub struct Engine<W> {
 
 impl<W: Wire> Engine<W> {
     /// A generator over `wire`; ends early once `stop` is set.
-    pub fn new(ledger: LoadLedger, wire: W, events: Receiver<Event>, stop: Arc<AtomicBool>) -> Engine<W> {
+    pub fn new(
+        ledger: LoadLedger,
+        wire: W,
+        events: Receiver<Event>,
+        stop: Arc<AtomicBool>,
+    ) -> Engine<W> {
         let origin = Instant::now();
         let (calls, gaps) = (HashMap::new(), Vec::new());
         Engine { ledger, wire, events, origin, stop, calls, next_call: 1, pulse: 0, gaps }
@@ -201,7 +211,9 @@ impl<W: Wire> Engine<W> {
             if over || self.stopped() {
                 break;
             }
-            let next_send = source.next().map_or(u64::MAX, |due| due.max(last_pulse.saturating_add(self.pulse)));
+            let next_send = source
+                .next()
+                .map_or(u64::MAX, |due| due.max(last_pulse.saturating_add(self.pulse)));
             let wake = now.saturating_add(NAP).min(next_send);
             self.listen(wake.saturating_sub(now), &mut figures);
         }
@@ -212,7 +224,8 @@ impl<W: Wire> Engine<W> {
         figures
     }
 
-    /// Handles the ledger's deadlines, and closes all seconds that have passed. `false` if the watcher ends the run.
+    /// Handles the ledger's deadlines, and closes all seconds that have passed. `false` if the
+    /// watcher ends the run.
     fn tick(&mut self, now: u64, figures: &mut Figures, watcher: &mut dyn Watcher) -> bool {
         self.ledger.tick(now, figures);
         while let Some(second) = figures.tick(now, self.ledger.open()) {
@@ -227,7 +240,10 @@ impl<W: Wire> Engine<W> {
     fn settle(&mut self, step: &Step, figures: &mut Figures, watcher: &mut dyn Watcher) {
         let Some(patience) = step.settle else { return };
         let until = self.now().saturating_add(nanos(patience));
-        while (self.ledger.tails() > 0 || self.ledger.uncertain() > 0) && self.now() < until && !self.stopped() {
+        while (self.ledger.tails() > 0 || self.ledger.uncertain() > 0)
+            && self.now() < until
+            && !self.stopped()
+        {
             self.listen(NAP, figures);
             if !self.tick(self.now(), figures, watcher) {
                 return;
@@ -272,7 +288,9 @@ impl<W: Wire> Engine<W> {
             Ok(event) => self.enter(event, figures),
             Err(RecvTimeoutError::Timeout) => return,
             // No more events can come; time still passes.
-            Err(RecvTimeoutError::Disconnected) => std::thread::sleep(Duration::from_nanos(patience)),
+            Err(RecvTimeoutError::Disconnected) => {
+                std::thread::sleep(Duration::from_nanos(patience))
+            }
         }
         for _ in 0..EVENTS_MAX {
             let Ok(event) = self.events.try_recv() else { return };
@@ -358,11 +376,14 @@ impl Source {
 
     /// Makes due what is due at `now`: shards in turn, each at the gateway whose turn it is.
     fn issue(&mut self, now: u64, ledger: &mut LoadLedger, figures: &mut Figures) {
-        let (width, shards) = (ledger.rules().gateways.len().max(1), u64::try_from(self.shards).unwrap_or(1));
+        let (width, shards) =
+            (ledger.rules().gateways.len().max(1), u64::try_from(self.shards).unwrap_or(1));
         let gateway = self.turn.checked_rem(width).unwrap_or(0);
         let mut missing = match self.load {
             _ if !(self.start..self.end).contains(&now) => 0,
-            Load::Closed { in_flight } => in_flight.saturating_mul(shards).saturating_sub(ledger.open()),
+            Load::Closed { in_flight } => {
+                in_flight.saturating_mul(shards).saturating_sub(ledger.open())
+            }
             Load::Batches { size } if ledger.open() == 0 => size.saturating_mul(shards),
             Load::Batches { .. } | Load::Open { .. } => 0,
         };
@@ -370,9 +391,14 @@ impl Source {
         self.closed_due = now.saturating_add(500_000);
         while let Some(intended) = self.schedule.take(now).or((missing > 0).then_some(now)) {
             missing = missing.saturating_sub(1);
-            ledger.arrive(self.shard.saturating_mul(width).saturating_add(gateway), intended, figures);
+            ledger.arrive(
+                self.shard.saturating_mul(width).saturating_add(gateway),
+                intended,
+                figures,
+            );
             self.shard = self.shard.saturating_add(1).checked_rem(self.shards).unwrap_or(0);
-            // The next gateway's turn comes once every shard has had something, so that all accounts pay equally often.
+            // The next gateway's turn comes once every shard has had something, so that all
+            // accounts pay equally often.
             if self.shard == 0 {
                 self.turn = gateway.saturating_add(1);
             }
@@ -415,7 +441,9 @@ mod tests {
         let mut calls_at = |now| {
             ledger.tick(now, &mut figures);
             source.issue(now, &mut ledger, &mut figures);
-            (0..9).map(|queue| ledger.outgoing(queue, now, 0, &mut figures).len()).collect::<Vec<_>>()
+            (0..9)
+                .map(|queue| ledger.outgoing(queue, now, 0, &mut figures).len())
+                .collect::<Vec<_>>()
         };
         assert_eq!(calls_at(0), [4, 0, 0, 4, 0, 0, 4, 0, 0]);
         assert_eq!(calls_at(1), [0; 9]);
@@ -424,9 +452,12 @@ mod tests {
 
     #[test]
     fn a_late_generator_says_so_and_sends_its_backlog_in_turns() {
-        let ledger = LoadLedger::new(accounts(0, 1_100, PLAN), 1, Rules::new(3, Some(2), 10 * SECOND, 0));
-        let mut engine = Engine::new(ledger, Vec::<u8>::new(), std::sync::mpsc::channel().1, Arc::default());
-        let (mut figures, mut delays) = (Figures::new(0, (0, 10 * SECOND), 1), Vec::<Option<u64>>::new());
+        let ledger =
+            LoadLedger::new(accounts(0, 1_100, PLAN), 1, Rules::new(3, Some(2), 10 * SECOND, 0));
+        let mut engine =
+            Engine::new(ledger, Vec::<u8>::new(), std::sync::mpsc::channel().1, Arc::default());
+        let (mut figures, mut delays) =
+            (Figures::new(0, (0, 10 * SECOND), 1), Vec::<Option<u64>>::new());
         engine.tick(3 * SECOND, &mut figures, &mut delays);
         engine.tick(4 * SECOND - 1, &mut figures, &mut delays);
         engine.tick(4 * SECOND, &mut figures, &mut delays);

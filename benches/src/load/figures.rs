@@ -12,7 +12,8 @@ const LATENCY_US_MAX: u64 = 600_000_000;
 
 /// A histogram in microseconds, three digits.
 pub fn histogram() -> Histogram<u32> {
-    // The bounds are constants that the library accepts; its smallest histogram is for the case that it does not.
+    // The bounds are constants that the library accepts; its smallest histogram is for the case
+    // that it does not.
     Histogram::new_with_bounds(1, LATENCY_US_MAX, 3)
         .or_else(|_| Histogram::new(1))
         .unwrap_or_else(|_| unreachable!("one digit is always possible"))
@@ -30,7 +31,9 @@ pub fn quantile_ms(histogram: &Histogram<u32>, quantile: f64) -> f64 {
 
 /// A histogram as text: pairs of microseconds and count, such as `950:3 1200:1`.
 pub fn encode(histogram: &Histogram<u32>) -> String {
-    let pairs = histogram.iter_recorded().map(|at| format!("{}:{}", at.value_iterated_to(), at.count_at_value()));
+    let pairs = histogram
+        .iter_recorded()
+        .map(|at| format!("{}:{}", at.value_iterated_to(), at.count_at_value()));
     pairs.collect::<Vec<_>>().join(" ")
 }
 
@@ -40,7 +43,8 @@ pub fn encode(histogram: &Histogram<u32>) -> String {
 /// The text is something else.
 pub fn add_encoded(histogram: &mut Histogram<u32>, text: &str) -> Result<()> {
     for pair in text.split_whitespace() {
-        let pair = pair.split_once(':').and_then(|(us, count)| us.parse().ok().zip(count.parse().ok()));
+        let pair =
+            pair.split_once(':').and_then(|(us, count)| us.parse().ok().zip(count.parse().ok()));
         let (us, count) = pair.context("a histogram is damaged")?;
         histogram.saturating_record_n(us, count);
     }
@@ -115,7 +119,10 @@ impl ByStage {
                 stage: stage.name().into(),
                 points: shares
                     .iter()
-                    .map(|share| CdfPoint { latency_ms: quantile_ms(self.of(stage), *share), share: *share })
+                    .map(|share| CdfPoint {
+                        latency_ms: quantile_ms(self.of(stage), *share),
+                        share: *share,
+                    })
                     .collect(),
             })
             .collect()
@@ -271,7 +278,8 @@ impl Figures {
     /// The generator has done at `now` what it should have done at `due`.
     fn note_delay(&mut self, due: u64, now: u64) {
         let late_s = now.saturating_sub(due) / SECOND;
-        self.second.generator_late_s = self.second.generator_late_s.max((late_s > 0).then_some(late_s));
+        self.second.generator_late_s =
+            self.second.generator_late_s.max((late_s > 0).then_some(late_s));
     }
 
     /// The longest time in the window in which no payment of some shard became final.
@@ -280,7 +288,8 @@ impl Figures {
         to_f64(until_end.fold(self.pause, u64::max)) / 1e6
     }
 
-    /// Closes the second if `now` is past it; returns the closed one. Call it until it returns none, because several may have passed.
+    /// Closes the second if `now` is past it; returns the closed one. Call it until it returns
+    /// none, because several may have passed.
     pub fn tick(&mut self, now: u64, in_flight: u64) -> Option<&Second> {
         let (start, end) = self.window;
         let middle = start.saturating_add(end.saturating_sub(start) / 2);
@@ -371,6 +380,10 @@ mod tests {
         let mut copy = ByStage::default();
         copy.add_encoded(&figures.all().encode()).unwrap();
         assert_eq!(copy.latencies(), figures.all().latencies());
-        assert!(points.windows(2).all(|p| p[0].latency_ms <= p[1].latency_ms && p[0].share <= p[1].share));
+        assert!(
+            points
+                .windows(2)
+                .all(|p| p[0].latency_ms <= p[1].latency_ms && p[0].share <= p[1].share)
+        );
     }
 }

@@ -1,11 +1,13 @@
 //! Funds the load's accounts from one key, and returns what is left.
 //!
-//! All accounts are derived from the key's secret, so only its holder can spend from them, and every run finds the same ones. The key pays a
-//! *treasury* for each generator, and each treasury tops up that generator's accounts.
+//! All accounts are derived from the key's secret, so only its holder can spend from them, and
+//! every run finds the same ones. The key pays a *treasury* for each generator, and each treasury
+//! tops up that generator's accounts.
 //!
-//! Generators share the key but no storage, and two different payments with one seq would block its account. So among several generators, the
-//! key's payment with seq s follows from s and the flags alone: it pays a fixed grant to treasury s mod N. A generator that needs money
-//! submits these payments up to its own turn, and others that do so at the same time submit the same bytes.
+//! Generators share the key but no storage, and two different payments with one seq would block its
+//! account. So among several generators, the key's payment with seq s follows from s and the flags
+//! alone: it pays a fixed grant to treasury s mod N. A generator that needs money submits these
+//! payments up to its own turn, and others that do so at the same time submit the same bytes.
 
 use std::time::Duration;
 
@@ -26,7 +28,8 @@ use crate::report::text::count;
 const CHUNK: usize = 500;
 /// Longest wait until money is credited.
 const CREDITED: Duration = Duration::from_secs(120);
-/// A refund looks at so many accounts of each shard at a time. A generator that has never run leaves far smaller gaps.
+/// A refund looks at so many accounts of each shard at a time. A generator that has never run
+/// leaves far smaller gaps.
 const BLOCK: u32 = 256;
 /// A refund reads all accounts at most so many times.
 const PASSES: u32 = 20;
@@ -41,7 +44,8 @@ pub fn load_accounts(key: &SecretKey, level: u8, index: u32) -> Vec<SecretKey> {
 fn treasury(key: &SecretKey, level: u8, part: u32) -> Result<SecretKey> {
     let shard = key.public().address().shard(level);
     let mut row = derive("smt 2026-12-31 load treasury of a key", key, level, part).into_iter();
-    row.find(|treasury| shard.contains(&treasury.public().address())).context("no treasury in the key's shard")
+    row.find(|treasury| shard.contains(&treasury.public().address()))
+        .context("no treasury in the key's shard")
 }
 
 fn derive(context: &str, key: &SecretKey, level: u8, index: u32) -> Vec<SecretKey> {
@@ -50,13 +54,18 @@ fn derive(context: &str, key: &SecretKey, level: u8, index: u32) -> Vec<SecretKe
         hasher.update(&key.seed()[..]).update(&index.to_le_bytes()).update(&attempt.to_le_bytes());
         SecretKey::from_seed(*hasher.finalize().as_bytes())
     };
-    ShardAddress::first_of_each(level, (0..u32::MAX).map(candidate).map(|key| (key.public().address(), key)))
+    ShardAddress::first_of_each(
+        level,
+        (0..u32::MAX).map(candidate).map(|key| (key.public().address(), key)),
+    )
 }
 
-/// Reads the accounts, states the cost, and tops up those that have too little for the run. Returns what they hold afterwards.
+/// Reads the accounts, states the cost, and tops up those that have too little for the run. Returns
+/// what they hold afterwards.
 ///
 /// # Errors
-/// The key has too little money, a network of value lacks `--yes`, or the network does not take the payments.
+/// The key has too little money, a network of value lacks `--yes`, or the network does not take the
+/// payments.
 pub fn fund(
     options: &Options,
     target: &Target,
@@ -65,13 +74,15 @@ pub fn fund(
     progress: &mut Progress,
 ) -> Result<Vec<Held>> {
     let (part, level, fee) = (options.part(), target.genesis.level, target.genesis.limits.fee().0);
-    // The key is read first. If another generator has already paid our grant by then, it has long arrived when we read the treasury.
+    // The key is read first. If another generator has already paid our grant by then, it has long
+    // arrived when we read the treasury.
     let payer = target.account(&key.public().address())?;
     let mut held = target.accounts(accounts.addresses(), progress)?;
     let own = treasury(key, level, part.offset())?;
     let till = target.account(&own.public().address())?;
 
-    // Accounts pay in turn, but gateways do not get exactly equal shares. The first account also signals to the other generators.
+    // Accounts pay in turn, but gateways do not get exactly equal shares. The first account also
+    // signals to the other generators.
     let mean = options.budget().div_ceil(options.accounts().into());
     let payments = mean.saturating_add(mean / 4).saturating_add(2);
     let need = |account: usize| {
@@ -79,9 +90,15 @@ pub fn fund(
         payments.checked_add(signals)?.checked_mul(fee.checked_add(AMOUNT_MAX)?)
     };
     let needs: Vec<u64> = (0..held.len()).map(need).collect::<Option<_>>().context(TOO_MUCH)?;
-    let lacks = accounts.addresses().iter().zip(&needs).zip(&held).filter(|((_, need), held)| held.balance < **need);
-    let top_ups: Vec<(Address, u64, u64)> =
-        lacks.map(|((address, need), held)| (*address, need.saturating_sub(held.balance), *need)).collect();
+    let lacks = accounts
+        .addresses()
+        .iter()
+        .zip(&needs)
+        .zip(&held)
+        .filter(|((_, need), held)| held.balance < **need);
+    let top_ups: Vec<(Address, u64, u64)> = lacks
+        .map(|((address, need), held)| (*address, need.saturating_sub(held.balance), *need))
+        .collect();
     let sum = with_fees(top_ups.iter().map(|(_, amount, _)| *amount), fee)?;
     let missing = sum.saturating_sub(till.balance);
 
@@ -94,19 +111,26 @@ pub fn fund(
         (_, 1) => format!("pays {total} base units"),
         (_, parts) => format!("pays up to {total} base units, once for all {parts} generators"),
     };
-    let per_shard = options.budget().saturating_add(u64::from(options.accounts()).saturating_mul(2));
+    let per_shard =
+        options.budget().saturating_add(u64::from(options.accounts()).saturating_mul(2));
     let fees = count(per_shard.saturating_mul(target.shards().into()).saturating_mul(fee));
-    let (address, short, all) = (key.public().address().to_bech32(target.hrp()), top_ups.len(), accounts.len());
+    let (address, short, all) =
+        (key.public().address().to_bech32(target.hrp()), top_ups.len(), accounts.len());
     progress.say(&format!(
-        "{short} of {all} accounts need money. The key {address} {pays}.\n\
-         The whole run spends about {fees} on fees: {fee} for each payment, top-up and refund. `smt-bench refund` returns the rest."
+        "{short} of {all} accounts need money. The key {address} {pays}.\nThe whole run spends \
+         about {fees} on fees: {fee} for each payment, top-up and refund. `smt-bench refund` \
+         returns the rest."
     ));
     ensure!(
         cost <= payer.balance,
-        "the key has {} base units, but this run needs {total}. Send more to {address}, or lower --rate, --duration, --budget or --accounts",
+        "the key has {} base units, but this run needs {total}. Send more to {address}, or lower \
+         --rate, --duration, --budget or --accounts",
         count(payer.balance)
     );
-    ensure!(options.yes || target.genesis.kind() != NetworkKind::Value, "this money has value; add --yes to spend it");
+    ensure!(
+        options.yes || target.genesis.kind() != NetworkKind::Value,
+        "this money has value; add --yes to spend it"
+    );
 
     for (seq, turn) in grants {
         let payee = treasury(key, level, turn)?.public().address();
@@ -116,18 +140,26 @@ pub fn fund(
     let mut seqs = till.seq..u64::MAX;
     for (chunk, done) in top_ups.chunks(CHUNK).zip((0..).step_by(CHUNK)) {
         progress.advance("funding accounts", done, short)?;
-        let pay = |(&(payee, amount, _), seq): (&(Address, u64, u64), u64)| sign(target, &own, seq, payee, amount);
-        target.submit(&chunk.iter().zip(&mut seqs).map(pay).collect::<Vec<_>>()).context("funding accounts")?;
+        let pay = |(&(payee, amount, _), seq): (&(Address, u64, u64), u64)| {
+            sign(target, &own, seq, payee, amount)
+        };
+        target
+            .submit(&chunk.iter().zip(&mut seqs).map(pay).collect::<Vec<_>>())
+            .context("funding accounts")?;
     }
     // A shard credits the treasury's payments in their order, so the last one stands for all.
     for of_shard in top_ups.chunk_by(|a, b| a.0.shard(level) == b.0.shard(level)) {
-        of_shard.last().map(|(address, _, need)| await_balance(target, address, *need)).transpose()?;
+        of_shard
+            .last()
+            .map(|(address, _, need)| await_balance(target, address, *need))
+            .transpose()?;
     }
     held.iter_mut().zip(needs).for_each(|(held, need)| held.balance = held.balance.max(need));
     Ok(held)
 }
 
-/// The key's seqs from `next` on, each with the treasury that it pays, up to the first one for the treasury `own`.
+/// The key's seqs from `next` on, each with the treasury that it pays, up to the first one for the
+/// treasury `own`.
 fn turns(next: u64, own: u32, parts: u32) -> Vec<(u64, u32)> {
     let first = usize::try_from(next.checked_rem(parts.into()).unwrap_or(0)).unwrap_or(0);
     let all = (next..u64::MAX).zip((0..parts).cycle().skip(first));
@@ -135,22 +167,32 @@ fn turns(next: u64, own: u32, parts: u32) -> Vec<(u64, u32)> {
     all.take(others.saturating_add(1)).collect()
 }
 
-/// Pays all that the key's load accounts and treasuries hold back to the key, until none has more than one fee or an incoming payment.
+/// Pays all that the key's load accounts and treasuries hold back to the key, until none has more
+/// than one fee or an incoming payment.
 ///
 /// # Errors
 /// No network or key is named, or the network does not take the payments.
 pub fn refund(access: &Access) -> Result<()> {
     ensure!(access.is_running(), "name the network with --network or --endpoints");
-    let key = access.key()?.context("name the key that has funded the runs, with --from or --key-file")?;
+    let key = access
+        .key()?
+        .context("name the key that has funded the runs, with --from or --key-file")?;
     let (target, mut progress) = (access.target()?, Progress::new(Default::default()));
-    let (home, level, fee) = (key.public().address(), target.genesis.level, target.genesis.limits.fee().0);
+    let (home, level, fee) =
+        (key.public().address(), target.genesis.level, target.genesis.limits.fee().0);
     let mut returned = 0_u64;
-    let treasuries = || (0..PARTS_MAX).map(|part| treasury(&key, level, part)).collect::<Result<Vec<_>>>();
-    let rows = |first: u32| (first..first.saturating_add(BLOCK)).flat_map(|index| load_accounts(&key, level, index));
+    let treasuries =
+        || (0..PARTS_MAX).map(|part| treasury(&key, level, part)).collect::<Result<Vec<_>>>();
+    let rows = |first: u32| {
+        (first..first.saturating_add(BLOCK)).flat_map(|index| load_accounts(&key, level, index))
+    };
     for _ in 0..PASSES {
-        // Payments of a killed run, or of the last pass, have to settle first, because a second payment with one seq would block its account.
+        // Payments of a killed run, or of the last pass, have to settle first, because a second
+        // payment with one seq would block its account.
         std::thread::sleep(target.epochs(3));
-        let blocks = (0..=Options::ACCOUNTS_MAX).step_by(usize::try_from(BLOCK)?).map(|first| rows(first).collect());
+        let blocks = (0..=Options::ACCOUNTS_MAX)
+            .step_by(usize::try_from(BLOCK)?)
+            .map(|first| rows(first).collect());
         let mut is_done = true;
         for (block, keys) in [treasuries()?].into_iter().chain(blocks).enumerate() {
             let addresses: Vec<Address> = keys.iter().map(|key| key.public().address()).collect();
@@ -162,7 +204,9 @@ pub fn refund(access: &Access) -> Result<()> {
             let mut payments = Vec::new();
             for (key, held) in keys.iter().zip(&held).filter(|(_, held)| held.balance > fee) {
                 let amount = held.balance.saturating_sub(fee);
-                returned = returned.checked_add(amount).context("the accounts claim more money than there is")?;
+                returned = returned
+                    .checked_add(amount)
+                    .context("the accounts claim more money than there is")?;
                 payments.push(sign(&target, key, held.seq, home, amount));
             }
             payments.chunks(CHUNK).try_for_each(|chunk| target.submit(chunk))?;
@@ -174,7 +218,10 @@ pub fn refund(access: &Access) -> Result<()> {
             return Ok(());
         }
     }
-    bail!("returned {} base units, but more is on its way. Stop all generators, and refund again", count(returned))
+    bail!(
+        "returned {} base units, but more is on its way. Stop all generators, and refund again",
+        count(returned)
+    )
 }
 
 fn sign(target: &Target, key: &SecretKey, seq: u64, payee: Address, amount: u64) -> SignedPayment {
@@ -183,15 +230,22 @@ fn sign(target: &Target, key: &SecretKey, seq: u64, payee: Address, amount: u64)
 
 /// What payments of these amounts cost their payer.
 fn with_fees(mut amounts: impl Iterator<Item = u64>, fee: u64) -> Result<u64> {
-    amounts.try_fold(0_u64, |sum, amount| sum.checked_add(amount)?.checked_add(fee)).context(TOO_MUCH)
+    amounts
+        .try_fold(0_u64, |sum, amount| sum.checked_add(amount)?.checked_add(fee))
+        .context(TOO_MUCH)
 }
 
-/// Waits for a balance at every replica of the account's shard, because a gateway refuses a payer that it does not know yet.
+/// Waits for a balance at every replica of the account's shard, because a gateway refuses a payer
+/// that it does not know yet.
 fn await_balance(target: &Target, address: &Address, wanted: u64) -> Result<()> {
     target.of_shard(address.shard(target.genesis.level).index()).try_for_each(|endpoint| {
         eventually("the funds arrive", CREDITED, || {
             let balance = target.account_at(endpoint, address)?.balance;
-            ensure!(balance >= wanted, "an account has {balance} of {wanted} at {}", endpoint.client.url());
+            ensure!(
+                balance >= wanted,
+                "an account has {balance} of {wanted} at {}",
+                endpoint.client.url()
+            );
             Ok(())
         })
     })
@@ -218,8 +272,12 @@ mod tests {
         let row = addresses(&key, 5);
         assert!(ShardAddress::all(1).zip(&row).all(|(shard, address)| shard.contains(address)));
         assert!(row != addresses(&other, 5) && row != addresses(&key, 6));
-        // Networks have money in these accounts. If the derivation changed, no refund would find it.
+        // Networks have money in these accounts. If the derivation changed, no refund would find
+        // it.
         let pinned = [row[0], treasury(&key, 1, 5).unwrap().public().address()];
-        assert_eq!(pinned.map(|address| hex::encode(&address.0[..8])), ["095b622d02d6aa09", "207c45f188fb2d4f"]);
+        assert_eq!(
+            pinned.map(|address| hex::encode(&address.0[..8])),
+            ["095b622d02d6aa09", "207c45f188fb2d4f"]
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! Payments in flight by their id, and ids out of hex.
 //!
-//! Ids are hashes, so their first 16 bytes serve as the key and eight of those as the hash: no second hashing, 24 bytes an entry.
+//! Ids are hashes, so their first 16 bytes serve as the key and eight of those as the hash: no
+//! second hashing, 24 bytes an entry.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasherDefault, Hasher};
@@ -33,7 +34,11 @@ impl Prefix {
 const BAD: u8 = 0x10;
 const NIBBLE: [u8; 256] = nibbles();
 
-#[expect(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "evaluated at compile time")]
+#[expect(
+    clippy::indexing_slicing,
+    clippy::arithmetic_side_effects,
+    reason = "evaluated at compile time"
+)]
 const fn nibbles() -> [u8; 256] {
     let mut table = [BAD; 256];
     let mut digit = 0_u8;
@@ -100,10 +105,12 @@ mod tests {
     fn table_finds_what_was_put_in() {
         let mut table = IdTable::default();
         for index in 0..10_000_u32 {
-            let id = *smt_types::hash::hash(smt_types::Domain::Payment, &index.to_le_bytes()).as_bytes();
+            let id =
+                *smt_types::hash::hash(smt_types::Domain::Payment, &index.to_le_bytes()).as_bytes();
             assert_eq!(table.insert(Prefix::of(&id), index), None);
         }
-        let id = *smt_types::hash::hash(smt_types::Domain::Payment, &77_u32.to_le_bytes()).as_bytes();
+        let id =
+            *smt_types::hash::hash(smt_types::Domain::Payment, &77_u32.to_le_bytes()).as_bytes();
         assert_eq!(table.remove(&Prefix::of(&id)), Some(77));
         assert_eq!(table.get(&Prefix::of(&id)), None);
         assert_eq!(table.len(), 9_999);

@@ -1,7 +1,9 @@
-//! The ledger of a run: every payment that was due, its state and its outcome. No sockets and no clock: the caller passes the time.
+//! The ledger of a run: every payment that was due, its state and its outcome. No sockets and no
+//! clock: the caller passes the time.
 //!
-//! A payment that is due waits in the queue of its shard and gateway until an account of that queue is free. Then it is sent and *pending*.
-//! An account has one pending payment, so the order of its payments does not depend on the network. A pending payment ends in one of four ways:
+//! A payment that is due waits in the queue of its shard and gateway until an account of that queue
+//! is free. Then it is sent and *pending*. An account has one pending payment, so the order of its
+//! payments does not depend on the network. A pending payment ends in one of four ways:
 //!
 //! | outcome | when | the account |
 //! | --- | --- | --- |
@@ -10,10 +12,12 @@
 //! | expired | gateways refused it for now, until we gave up | is free again, with the same payment |
 //! | timed out | received or never answered, and not final in time | is free when the payment becomes final |
 //!
-//! Any call, answer or report can be lost. So a payment that a gateway may have is sent again, to each gateway in turn, until it is known to
-//! be final. That goes on after it has timed out, or else each fault would cost accounts until none is left.
+//! Any call, answer or report can be lost. So a payment that a gateway may have is sent again, to
+//! each gateway in turn, until it is known to be final. That goes on after it has timed out, or
+//! else each fault would cost accounts until none is left.
 //!
-//! Invariant, checked after every run: offered = final + rejected + expired + timed out + still open.
+//! Invariant, checked after every run: offered = final + rejected + expired + timed out + still
+//! open.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
@@ -24,8 +28,8 @@ use super::accounts::Accounts;
 use super::figures::Figures;
 use super::ids::{IdTable, Prefix};
 use super::pending::{
-    CROSS, ENDED, GatewayQueue, IN_DOUBT, Key, Outgoing, Pending, QUEUED, RECEIVED, Rules, Sample, TIMED_OUT,
-    UNANSWERED,
+    CROSS, ENDED, GatewayQueue, IN_DOUBT, Key, Outgoing, Pending, QUEUED, RECEIVED, Rules, Sample,
+    TIMED_OUT, UNANSWERED,
 };
 use super::wire::{CALL_MAX, Stage, Taken};
 use crate::result::Counts;
@@ -34,9 +38,11 @@ use crate::result::Counts;
 const BACKOFF: u64 = 100_000_000;
 /// Longest such wait.
 const BACKOFF_MAX: u64 = 1_000_000_000;
-/// How often a payment returns to a gateway that is busy, or whose connections are full, before it tries the others.
+/// How often a payment returns to a gateway that is busy, or whose connections are full, before it
+/// tries the others.
 const BUSY_TRIES: u16 = 3;
-/// Most payments kept for the check of receipts: the newest, because replicas may have deleted older receipts.
+/// Most payments kept for the check of receipts: the newest, because replicas may have deleted
+/// older receipts.
 const SAMPLES_MAX: usize = 2_000;
 
 /// The ledger of a run.
@@ -160,16 +166,29 @@ impl LoadLedger {
 
     /// Whether a queue has something to send.
     pub fn has_outgoing(&self, queue: usize) -> bool {
-        self.queues.get(queue).is_some_and(|l| !l.again.is_empty() || (!l.waiting.is_empty() && !l.free.is_empty()))
+        self.queues
+            .get(queue)
+            .is_some_and(|l| !l.again.is_empty() || (!l.waiting.is_empty() && !l.free.is_empty()))
     }
 
-    /// What a queue sends now, one call's worth: payments to be sent again first, then new ones as accounts are free.
+    /// What a queue sends now, one call's worth: payments to be sent again first, then new ones as
+    /// accounts are free.
     ///
-    /// `since`: payments due before it have waited for an account, which does not count as the generator's delay.
-    pub fn outgoing(&mut self, queue: usize, now: u64, since: u64, figures: &mut Figures) -> Vec<Outgoing> {
+    /// `since`: payments due before it have waited for an account, which does not count as the
+    /// generator's delay.
+    pub fn outgoing(
+        &mut self,
+        queue: usize,
+        now: u64,
+        since: u64,
+        figures: &mut Figures,
+    ) -> Vec<Outgoing> {
         let (mut all, recheck) = (Vec::new(), now.saturating_add(self.rules.resend));
         while all.len() < CALL_MAX {
-            let Some(key) = self.queues.get_mut(queue).and_then(|queue| queue.again.pop_front()) else { break };
+            let Some(key) = self.queues.get_mut(queue).and_then(|queue| queue.again.pop_front())
+            else {
+                break;
+            };
             let Some(pending) = self.pending(key) else { continue };
             pending.flags &= !QUEUED;
             if pending.is_final() {
@@ -186,7 +205,9 @@ impl LoadLedger {
         }
         while all.len() < CALL_MAX {
             let Some(open) = self.queues.get_mut(queue) else { break };
-            let (Some(intended), Some(account)) = (open.waiting.front().copied(), open.free.front().copied()) else {
+            let (Some(intended), Some(account)) =
+                (open.waiting.front().copied(), open.free.front().copied())
+            else {
                 break;
             };
             open.waiting.pop_front();
@@ -197,7 +218,8 @@ impl LoadLedger {
             figures.signed_live = figures.signed_live.saturating_add(u64::from(signed_now));
             figures.first_sent(intended, now, intended < since);
             figures.entry_sent(now);
-            self.counts.cross_shard = self.counts.cross_shard.saturating_add(u64::from(planned.cross));
+            self.counts.cross_shard =
+                self.counts.cross_shard.saturating_add(u64::from(planned.cross));
             let flags = UNANSWERED | if planned.cross { CROSS } else { 0 };
             let key = self.begin(queue, account, intended, Prefix::of(id.0.as_bytes()), flags);
             self.rechecks.push_back((recheck, key, 0));
@@ -230,14 +252,17 @@ impl LoadLedger {
             key.generation = generation;
         }
         self.ids.insert(id, index);
-        // Nearly ordered by deadline. Payments that waited long for an account are given up a little late.
+        // Nearly ordered by deadline. Payments that waited long for an account are given up a
+        // little late.
         let deadline = intended.saturating_add(self.rules.give_up);
         self.deadlines.push_back((deadline, key));
         key
     }
 
     fn pending(&mut self, key: Key) -> Option<&mut Pending> {
-        self.pending.get_mut(at(key.index)).filter(|f| f.generation == key.generation && f.id.is_some())
+        self.pending
+            .get_mut(at(key.index))
+            .filter(|f| f.generation == key.generation && f.id.is_some())
     }
 
     /// A gateway answered for one payment.
@@ -287,15 +312,19 @@ impl LoadLedger {
         }
     }
 
-    /// Sends a payment again after a pause. If its gateway `has_failed`, that may still have it, and the shard's next gateway gets it too.
+    /// Sends a payment again after a pause. If its gateway `has_failed`, that may still have it,
+    /// and the shard's next gateway gets it too.
     fn retry(&mut self, key: Key, reason: &str, has_failed: bool, now: u64) {
         add_one(self.counts.refusals.entry(reason.to_owned()).or_default());
         let width = u16::try_from(self.rules.gateways.len()).unwrap_or(1);
-        let Some(pending) = self.pending(key).filter(|pending| !pending.has(QUEUED)) else { return };
+        let Some(pending) = self.pending(key).filter(|pending| !pending.has(QUEUED)) else {
+            return;
+        };
         pending.flags |= QUEUED | if has_failed { IN_DOUBT } else { 0 };
         if has_failed || pending.tries >= BUSY_TRIES {
             let next = pending.via.saturating_add(1);
-            pending.via = if next.is_multiple_of(width) { next.saturating_sub(width) } else { next };
+            pending.via =
+                if next.is_multiple_of(width) { next.saturating_sub(width) } else { next };
         }
         let doubled = BACKOFF.saturating_mul(1 << pending.tries.min(8)).min(BACKOFF_MAX);
         pending.tries = pending.tries.saturating_add(1);
@@ -305,7 +334,15 @@ impl LoadLedger {
     }
 
     /// The replica `reader` of `shard` reports that payments have reached a stage.
-    pub fn notified(&mut self, shard: u32, reader: u8, stage: Stage, ids: &[Prefix], seen: u64, figures: &mut Figures) {
+    pub fn notified(
+        &mut self,
+        shard: u32,
+        reader: u8,
+        stage: Stage,
+        ids: &[Prefix],
+        seen: u64,
+        figures: &mut Figures,
+    ) {
         for id in ids {
             if let Some(index) = self.ids.get(id).copied() {
                 self.reached(index, shard, reader, stage, seen, figures);
@@ -313,7 +350,15 @@ impl LoadLedger {
         }
     }
 
-    fn reached(&mut self, index: u32, shard: u32, reader: u8, stage: Stage, seen: u64, figures: &mut Figures) {
+    fn reached(
+        &mut self,
+        index: u32,
+        shard: u32,
+        reader: u8,
+        stage: Stage,
+        seen: u64,
+        figures: &mut Figures,
+    ) {
         let Some(pending) = self.pending.get(at(index)) else { return };
         let key = Key { index, generation: pending.generation };
         let Some(queue) = self.queues.get(usize::from(pending.queue)) else { return };
@@ -349,7 +394,8 @@ impl LoadLedger {
                 add_one(&mut self.counts.received);
             }
             let Some(pending) = self.pending(key) else { return };
-            let (intended, cross, late) = (pending.intended, pending.has(CROSS), pending.has(TIMED_OUT));
+            let (intended, cross, late) =
+                (pending.intended, pending.has(CROSS), pending.has(TIMED_OUT));
             if current && !late {
                 figures.reached(*stage, intended, seen, at(home), cross);
             } else if *stage == Stage::Final {
@@ -368,7 +414,8 @@ impl LoadLedger {
     fn became_final(&mut self, key: Key) {
         let every = self.rules.receipt_every;
         let Some(pending) = self.pending(key) else { return };
-        let (account, queue, late) = (pending.account, usize::from(pending.queue), pending.has(TIMED_OUT));
+        let (account, queue, late) =
+            (pending.account, usize::from(pending.queue), pending.has(TIMED_OUT));
         // If its report was missed, its receipt may be deleted by now.
         let is_recent = !pending.has(IN_DOUBT);
         if !late {
@@ -430,9 +477,14 @@ impl LoadLedger {
             self.retries.pop();
             self.queue_again(key);
         }
-        while let Some((_, key, tries)) = self.rechecks.front().copied().filter(|(due, ..)| *due <= now) {
+        while let Some((_, key, tries)) =
+            self.rechecks.front().copied().filter(|(due, ..)| *due <= now)
+        {
             self.rechecks.pop_front();
-            if self.pending(key).is_some_and(|pending| pending.tries == tries && !pending.is_final()) {
+            if self
+                .pending(key)
+                .is_some_and(|pending| pending.tries == tries && !pending.is_final())
+            {
                 self.retry(key, "not_final_in_time", true, now);
             }
         }
@@ -442,7 +494,11 @@ impl LoadLedger {
         }
         let give_up = self.rules.give_up;
         for queue in &mut self.queues {
-            while queue.waiting.front().is_some_and(|intended| intended.saturating_add(give_up) <= now) {
+            while queue
+                .waiting
+                .front()
+                .is_some_and(|intended| intended.saturating_add(give_up) <= now)
+            {
                 queue.waiting.pop_front();
                 self.open = self.open.saturating_sub(1);
                 add_one(&mut self.counts.expired);
@@ -478,7 +534,8 @@ impl LoadLedger {
         }
     }
 
-    /// How many payments have an unknown outcome. While there are any, balances cannot be predicted.
+    /// How many payments have an unknown outcome. While there are any, balances cannot be
+    /// predicted.
     pub fn uncertain(&self) -> usize {
         self.pending.iter().filter(|pending| pending.id.is_some() && !pending.is_final()).count()
     }

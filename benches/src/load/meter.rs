@@ -1,6 +1,7 @@
 //! Measures processes and the nodes' counters at the begin and end of a step's window.
 //!
-//! Each measurement has its own thread, since it takes milliseconds that the generator does not have.
+//! Each measurement has its own thread, since it takes milliseconds that the generator does not
+//! have.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -58,7 +59,8 @@ pub struct Used {
     pub usage: Usage,
     /// Whether replicas were among the processes.
     pub has_replicas: bool,
-    /// Share of a core that the generator's busiest thread used. [`Usage::busiest`] has only the replicas'.
+    /// Share of a core that the generator's busiest thread used. [`Usage::busiest`] has only the
+    /// replicas'.
     pub generator_thread: Option<f64>,
     /// How many replicas the following sums cover.
     pub replicas_read: u32,
@@ -78,11 +80,19 @@ impl Meter {
     /// # Errors
     /// A process that cannot be read.
     pub fn start(replicas: &[(String, u32)], endpoints: Vec<Endpoint>) -> Result<Meter> {
-        let mut watched: Vec<Watched> =
-            replicas.iter().map(|(name, pid)| Watched { name: name.clone(), pid: *pid, replica: true }).collect();
+        let mut watched: Vec<Watched> = replicas
+            .iter()
+            .map(|(name, pid)| Watched { name: name.clone(), pid: *pid, replica: true })
+            .collect();
         watched.push(Watched { name: GENERATOR.into(), pid: std::process::id(), replica: false });
         let recorder = Arc::new(Recorder::start(watched)?);
-        Ok(Meter { recorder, endpoints, has_replicas: !replicas.is_empty(), begin: None, end: None })
+        Ok(Meter {
+            recorder,
+            endpoints,
+            has_replicas: !replicas.is_empty(),
+            begin: None,
+            end: None,
+        })
     }
 
     /// Takes a mark, without waiting for it.
@@ -105,14 +115,21 @@ impl Meter {
     pub fn used(&mut self) -> Option<Used> {
         let begin = self.begin.take()?.join().ok()?;
         let end = self.end.take()?.join().ok()?;
-        let (mut usage, has_replicas) = (end.snapshot.usage_since(&begin.snapshot), self.has_replicas);
-        let generator_thread = usage.busiest.pop_if(|thread| thread.process == GENERATOR).map(|thread| thread.cores);
+        let (mut usage, has_replicas) =
+            (end.snapshot.usage_since(&begin.snapshot), self.has_replicas);
+        let generator_thread =
+            usage.busiest.pop_if(|thread| thread.process == GENERATOR).map(|thread| thread.cores);
         let remote = self.endpoints.iter().zip(begin.threads.iter().zip(&end.threads));
-        usage.busiest.extend(remote.filter_map(|(endpoint, (a, b))| busiest(endpoint, a.as_ref()?, b.as_ref()?)));
-        let whole = begin.counters.len() == end.counters.len() && end.counters.len() == self.endpoints.len();
+        usage.busiest.extend(
+            remote.filter_map(|(endpoint, (a, b))| busiest(endpoint, a.as_ref()?, b.as_ref()?)),
+        );
+        let whole = begin.counters.len() == end.counters.len()
+            && end.counters.len() == self.endpoints.len();
         let difference = |of: fn(&Counters) -> Option<u64>| {
             let pairs = begin.counters.iter().zip(&end.counters);
-            let sum = |sum: u64, (a, b): (&Counters, &Counters)| sum.checked_add(of(b)?.checked_sub(of(a)?)?);
+            let sum = |sum: u64, (a, b): (&Counters, &Counters)| {
+                sum.checked_add(of(b)?.checked_sub(of(a)?)?)
+            };
             pairs.filter(|_| whole).try_fold(0, sum).filter(|_| whole && !end.counters.is_empty())
         };
         let written = difference(|c| c.bytes_written.parse().ok());
@@ -128,7 +145,8 @@ impl Meter {
         })
     }
 
-    /// Puts CPU and memory of the replicas into the seconds of a step whose window began at `origin`.
+    /// Puts CPU and memory of the replicas into the seconds of a step whose window began at
+    /// `origin`.
     pub fn fill(&self, seconds: &mut [Second], origin: Instant) {
         self.recorder.fill(seconds, origin);
     }
@@ -140,7 +158,8 @@ const GENERATOR: &str = "generator";
 impl Used {
     /// CPU of all replicas, microseconds per payment.
     pub fn replica_cpu_us(&self, payments: u64) -> Option<f64> {
-        (self.has_replicas && payments > 0).then(|| self.usage.replica_cpu_s * 1e6 / to_f64(payments))
+        (self.has_replicas && payments > 0)
+            .then(|| self.usage.replica_cpu_s * 1e6 / to_f64(payments))
     }
 
     /// CPU of the generator, microseconds per payment.
@@ -156,19 +175,26 @@ fn counters(endpoint: &Endpoint) -> Option<Counters> {
 
 fn threads(endpoint: &Endpoint) -> Option<Threads> {
     let series = |line: &str| {
-        let (labels, seconds) = line.strip_prefix("smt_thread_cpu_seconds_total{")?.split_once("} ")?;
+        let (labels, seconds) =
+            line.strip_prefix("smt_thread_cpu_seconds_total{")?.split_once("} ")?;
         Some((labels.to_owned(), seconds.parse().ok().filter(|seconds: &f64| seconds.is_finite())?))
     };
     Some((endpoint.client.metrics()?.lines().filter_map(series).collect(), Instant::now()))
 }
 
-fn busiest(endpoint: &Endpoint, (before, began): &Threads, (after, ended): &Threads) -> Option<BusyThread> {
-    let used = after.iter().filter_map(|(labels, seconds)| Some((labels, seconds - before.get(labels)?)));
+fn busiest(
+    endpoint: &Endpoint,
+    (before, began): &Threads,
+    (after, ended): &Threads,
+) -> Option<BusyThread> {
+    let used =
+        after.iter().filter_map(|(labels, seconds)| Some((labels, seconds - before.get(labels)?)));
     let (labels, seconds) = used.max_by(|a, b| a.1.total_cmp(&b.1))?;
     Some(BusyThread {
         process: format!("replica {}-{}", endpoint.shard, endpoint.replica),
         // The labels' values are between quotes.
         thread: one_line(&labels.split('"').skip(1).step_by(2).collect::<Vec<_>>().join(" ")),
-        cores: seconds / ended.checked_duration_since(*began).filter(|wall| !wall.is_zero())?.as_secs_f64(),
+        cores: seconds
+            / ended.checked_duration_since(*began).filter(|wall| !wall.is_zero())?.as_secs_f64(),
     })
 }

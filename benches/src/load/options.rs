@@ -18,31 +18,37 @@ use crate::report::require::Requirement;
 
 /// Certified, read-back payments a second and their latencies, through JSON-RPC.
 ///
-/// Starts a network, by default one process per replica on loopback, or uses a running one (--network, --endpoints). Pays from funded accounts,
-/// counts what another replica than the gateway reports, and checks money, roots, receipts and balances at the end.
+/// Starts a network, by default one process per replica on loopback, or uses a running one
+/// (--network, --endpoints). Pays from funded accounts, counts what another replica than the
+/// gateway reports, and checks money, roots, receipts and balances at the end.
 ///
-/// --capacity finds what a shard can carry. --rate, --closed, --sweep and --find-max offer a load of your choice.
+/// --capacity finds what a shard can carry. --rate, --closed, --sweep and --find-max offer a load
+/// of your choice.
 ///
-/// Exit code 1 if the run was cut short or a check failed, and 99 if a threshold of --require was missed.
+/// Exit code 1 if the run was cut short or a check failed, and 99 if a threshold of --require was
+/// missed.
 #[derive(Clone, Debug, Args, Serialize)]
 pub struct Options {
     /// Measure --costs, then --find-max, and last the highest sustained rate in a closed loop.
     #[arg(long, conflicts_with_all = ["rate", "sweep", "find_max", "overload", "flood", "prove", "soak", "call"])]
     pub capacity: bool,
-    /// Keep one batch in flight, to measure the CPU time of a batch, that of a payment in full batches, and the busiest thread.
+    /// Keep one batch in flight, to measure the CPU time of a batch, that of a payment in full
+    /// batches, and the busiest thread.
     #[arg(long, conflicts_with_all = ["capacity", "rate", "closed", "sweep", "find_max", "overload", "flood", "prove", "soak", "call"])]
     pub costs: bool,
-    /// Open loop: payments a second and shard, on a schedule that does not wait for the network [default: 1000]
+    /// Open loop: payments a second and shard, on a schedule that does not wait for the network
+    /// [default: 1000]
     #[arg(long, value_name = "R", conflicts_with_all = ["closed", "sweep"])]
     pub rate: Option<f64>,
-    /// Closed loop: always so many payments in flight per shard. Its latencies hide what waits outside [default with --capacity: 4000]
+    /// Closed loop: always so many payments in flight per shard. Its latencies hide what waits
+    /// outside [default with --capacity: 4000]
     #[arg(long, value_name = "N", conflicts_with = "find_max")]
     pub closed: Option<u64>,
     /// Open loop at several rates, one after another: the load–latency curve.
     #[arg(long, value_name = "R,R,…", value_delimiter = ',', conflicts_with_all = ["closed", "find_max"])]
     pub sweep: Vec<f64>,
-    /// Find the highest rate with certified p99 under --p99-bound and no growing backlog, then measure there. Starts from --rate.
-    /// That rate is below the capacity, often by far.
+    /// Find the highest rate with certified p99 under --p99-bound and no growing backlog, then
+    /// measure there. Starts from --rate. That rate is below the capacity, often by far.
     #[arg(long)]
     pub find_max: bool,
     /// Bound on the 99th percentile of `certified` for --find-max, milliseconds.
@@ -51,13 +57,16 @@ pub struct Options {
     /// After the measurement offer this many times its rate, then look how the network recovers.
     #[arg(long, value_name = "FACTOR")]
     pub overload: Option<f64>,
-    /// After the measurement again at its rate, while a hostile peer sends the replicas so many frames a second.
+    /// After the measurement again at its rate, while a hostile peer sends the replicas so many
+    /// frames a second.
     #[arg(long, value_name = "N", conflicts_with_all = ["closed", "running"])]
     pub flood: Option<f64>,
-    /// After the measurement again at its rate, beside a prover with the compiled circuits in DIR. For shapes that have a circuit, as --shards 3.
+    /// After the measurement again at its rate, beside a prover with the compiled circuits in DIR.
+    /// For shapes that have a circuit, as --shards 3.
     #[arg(long, value_name = "DIR", conflicts_with = "closed")]
     pub prove: Option<PathBuf>,
-    /// A long run: at 70 % of what --find-max finds, at --rate without; ten minutes unless --duration says otherwise.
+    /// A long run: at 70 % of what --find-max finds, at --rate without; ten minutes unless
+    /// --duration says otherwise.
     #[arg(long)]
     pub soak: bool,
     /// Measured seconds [default: 30; 10 with --short; 600 with --soak]
@@ -79,7 +88,8 @@ pub struct Options {
     /// Length of an epoch, milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 1_000)]
     pub epoch_ms: u32,
-    /// Funded accounts per shard. Each has one payment in flight, so rate × time to final is the least [default: 50000; 20000 with --short]
+    /// Funded accounts per shard. Each has one payment in flight, so rate × time to final is the
+    /// least [default: 50000; 20000 with --short]
     #[arg(long, value_name = "N")]
     pub accounts: Option<u32>,
     /// Base units of each account at genesis.
@@ -101,7 +111,8 @@ pub struct Options {
     /// Exponential gaps between payments instead of even ones.
     #[arg(long)]
     pub poisson: bool,
-    /// Beside the payments, call this method of an object. Arguments are written as for `smt-node object call`.
+    /// Beside the payments, call this method of an object. Arguments are written as for
+    /// `smt-node object call`.
     #[arg(long, num_args = 2.., value_names = ["OBJECT", "METHOD"], allow_negative_numbers = true, requires = "running")]
     pub call: Vec<String>,
     /// Calls a second.
@@ -110,32 +121,37 @@ pub struct Options {
     /// Sign while the clock runs, instead of before.
     #[arg(long)]
     pub live_signed: bool,
-    /// Most signatures made in advance for one step, 64 bytes each; payments beyond are signed live.
+    /// Most signatures made in advance for one step, 64 bytes each; payments beyond are signed
+    /// live.
     #[arg(long, value_name = "N", default_value_t = 8_000_000)]
     pub pre_signed_max: u64,
 
-    /// Give every payment to this one of its shard's endpoints, counted from 0 in the order of the replicas, instead of all in turn.
+    /// Give every payment to this one of its shard's endpoints, counted from 0 in the order of the
+    /// replicas, instead of all in turn.
     #[arg(long, value_name = "I")]
     pub gateway: Option<u8>,
-    /// Read each payment back from all replicas but its gateway; the first report counts. For runs in which replicas restart.
+    /// Read each payment back from all replicas but its gateway; the first report counts. For runs
+    /// in which replicas restart.
     #[arg(long)]
     pub all_readers: bool,
     /// Connections to each gateway.
     #[arg(long, value_name = "N", default_value_t = 2)]
     pub connections: usize,
-    /// What is due is sent every so many milliseconds, as one call to the next gateway; 0: each payment at once
-    /// [default: 0 up to 2000/s in all, else 4]
+    /// What is due is sent every so many milliseconds, as one call to the next gateway; 0: each
+    /// payment at once [default: 0 up to 2000/s in all, else 4]
     #[arg(long, value_name = "MS")]
     pub pulse_ms: Option<f64>,
     /// Seconds after its intended time at which a payment is given up.
     #[arg(long, value_name = "S", default_value_t = 10.0)]
     pub give_up: f64,
-    /// Fetch and verify the receipt of every n-th final payment (the last 2000); 0: none [default: 1000; 100 with --short]
+    /// Fetch and verify the receipt of every n-th final payment (the last 2000); 0: none [default:
+    /// 1000; 100 with --short]
     #[arg(long, value_name = "N")]
     pub every_receipt: Option<u64>,
 
-    /// Where replicas run: each in a process of its own on loopback, all in one process (smt-node dev), or each in a network namespace of
-    /// its own with delay and loss between them (needs root)
+    /// Where replicas run: each in a process of its own on loopback, all in one process (smt-node
+    /// dev), or each in a network namespace of its own with delay and loss between them (needs
+    /// root)
     #[arg(long, value_enum, default_value_t, conflicts_with = "running")]
     pub layout: ReplicaLayout,
     /// Delay between namespaces, one way, milliseconds.
@@ -157,7 +173,8 @@ pub struct Options {
     /// The `smt-node` program to measure [default: beside this one]
     #[arg(long, value_name = "FILE")]
     pub node: Option<PathBuf>,
-    /// Keep the network's files in a new directory in this one [default: a temporary directory, deleted at the end]
+    /// Keep the network's files in a new directory in this one [default: a temporary directory,
+    /// deleted at the end]
     #[arg(long, value_name = "DIR")]
     pub state: Option<PathBuf>,
 
@@ -165,15 +182,16 @@ pub struct Options {
     #[serde(flatten)]
     #[command(flatten)]
     pub access: Access,
-    /// With a key: fund the accounts for so many payments per shard [default: what --rate or --sweep offers; otherwise 1000000]
+    /// With a key: fund the accounts for so many payments per shard [default: what --rate or
+    /// --sweep offers; otherwise 1000000]
     #[arg(long, value_name = "N")]
     pub budget: Option<u64>,
     /// Spend money on a network of value.
     #[serde(skip)]
     #[arg(long)]
     pub yes: bool,
-    /// Be generator I of N. Give all the same flags: each takes its share of the accounts and the load, and they start together.
-    /// `smt-bench merge` joins their --json files.
+    /// Be generator I of N. Give all the same flags: each takes its share of the accounts and the
+    /// load, and they start together. `smt-bench merge` joins their --json files.
     #[serde(skip)]
     #[arg(long, value_name = "I/N", requires = "running")]
     #[arg(conflicts_with_all = ["capacity", "costs", "sweep", "find_max", "overload", "prove"])]
@@ -188,14 +206,16 @@ pub struct Options {
 /// What becomes of an outcome.
 #[derive(Clone, Debug, Args)]
 pub struct Output {
-    /// Write what was found to this file. With `-`, it is one line of standard output, and the report goes to standard error.
+    /// Write what was found to this file. With `-`, it is one line of standard output, and the
+    /// report goes to standard error.
     #[arg(long, value_name = "FILE")]
     pub json: Option<PathBuf>,
     /// Write a report with plots to this file.
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
-    /// Exit with code 99 unless these thresholds hold, such as 'rate>=5000,p99<=200'. Figures: rate (per shard), p50 and p99 (ms to
-    /// certified), failed (payments and calls), call_rate, call_p99.
+    /// Exit with code 99 unless these thresholds hold, such as 'rate>=5000,p99<=200'. Figures: rate
+    /// (per shard), p50 and p99 (ms to certified), failed (payments and calls), call_rate,
+    /// call_p99.
     #[arg(long, value_name = "THRESHOLD,…", value_delimiter = ',')]
     pub require: Vec<Requirement>,
 }
@@ -222,19 +242,28 @@ impl Options {
     /// # Errors
     /// What is wrong.
     pub fn check(&self) -> Result<()> {
-        let rates = [self.sweep.as_slice(), &[self.rate(), self.call_rate], self.flood.as_slice()].concat();
+        let rates =
+            [self.sweep.as_slice(), &[self.rate(), self.call_rate], self.flood.as_slice()].concat();
         for (flags, values, least, most) in [
             ("--rate, --sweep, --call-rate and --flood", rates.as_slice(), 0.001, 1e7),
             ("--closed", self.closed.map(to_f64).as_slice(), 1.0, 1e6),
             ("--cross-share and --hot-share", &[self.cross_share, self.hot_share], 0.0, 1.0),
             ("--delay-ms and --jitter-ms", &[self.delay_ms, self.jitter_ms], 0.0, 60_000.0),
             ("--loss", &[self.loss], 0.0, 0.99),
-            ("--duration and --give-up", &[self.duration().as_secs_f64(), self.give_up], 0.001, 86_400.0),
+            (
+                "--duration and --give-up",
+                &[self.duration().as_secs_f64(), self.give_up],
+                0.001,
+                86_400.0,
+            ),
             ("--warm-up", self.warm_up.as_slice(), 0.0, 86_400.0),
             ("--pulse-ms", self.pulse_ms.as_slice(), 0.0, 1_000.0),
             ("--overload", self.overload.as_slice(), 1.0, 100.0),
         ] {
-            ensure!(values.iter().all(|value| (least..=most).contains(value)), "{flags} must be {least} to {most}");
+            ensure!(
+                values.iter().all(|value| (least..=most).contains(value)),
+                "{flags} must be {least} to {most}"
+            );
         }
         ensure!(
             self.cross_share <= 0.0 || self.access.is_running() || self.shards > 1,
@@ -244,14 +273,22 @@ impl Options {
             self.own_accounts() >= 2 && self.accounts() <= Options::ACCOUNTS_MAX,
             "--accounts: at least 2 for each generator, and at most 1000000"
         );
-        ensure!(self.flood.is_none() || self.layout == ReplicaLayout::Processes, "--flood needs --layout processes");
+        ensure!(
+            self.flood.is_none() || self.layout == ReplicaLayout::Processes,
+            "--flood needs --layout processes"
+        );
         Ok(())
     }
 
     /// The network to make.
     pub fn shape(&self) -> Shape {
         let Options { shards, replicas, seed, epoch_ms, balance, public_limits, .. } = *self;
-        Shape { accounts: self.accounts(), balance, public_limits, ..Shape::new(shards, replicas, seed, epoch_ms) }
+        Shape {
+            accounts: self.accounts(),
+            balance,
+            public_limits,
+            ..Shape::new(shards, replicas, seed, epoch_ms)
+        }
     }
 
     /// Where its replicas run.
@@ -284,7 +321,8 @@ impl Options {
 
     /// Time before it.
     pub fn warm_up(&self) -> Duration {
-        // A replica's bounded memories (earlier cuts, the store's cache) fill for three minutes: that is no growth.
+        // A replica's bounded memories (earlier cuts, the store's cache) fill for three minutes:
+        // that is no growth.
         let otherwise = match (self.soak, self.short) {
             (true, _) => 180.0,
             (_, true) => 2.0,
@@ -318,7 +356,8 @@ impl Options {
         let is_known = !(self.capacity || self.costs || self.find_max) && self.closed.is_none();
         let highest = self.sweep.iter().copied().fold(self.rate(), f64::max);
         let main = highest * self.warm_up().saturating_add(self.duration()).as_secs_f64();
-        let sweep = self.sweep.iter().sum::<f64>() * self.warm_up().saturating_add(self.step()).as_secs_f64();
+        let sweep = self.sweep.iter().sum::<f64>()
+            * self.warm_up().saturating_add(self.step()).as_secs_f64();
         let is_all = is_known && self.overload.is_none() && self.prove.is_none();
         self.budget.unwrap_or(if is_all { to_u64(main + sweep) } else { 1_000_000 })
     }
@@ -403,9 +442,15 @@ mod tests {
         assert_eq!(parse("--soak --duration 20").unwrap().duration().as_secs(), 20);
         assert_eq!(parse("--sweep 100,200").unwrap().sweep, [100.0, 200.0]);
         assert!(parse("--short").unwrap().pulse(Some(100.0)).is_zero());
-        let remote = parse("--network aurora --endpoints a.example:1,https://b.example --rate 10 --part 2/4").unwrap();
+        let remote = parse(
+            "--network aurora --endpoints a.example:1,https://b.example --rate 10 --part 2/4",
+        )
+        .unwrap();
         assert_eq!(remote.access.endpoints, ["http://a.example:1", "https://b.example"]);
-        assert_eq!((remote.budget(), remote.own_accounts(), remote.part().account(2)), (350, 12_500, 9));
+        assert_eq!(
+            (remote.budget(), remote.own_accounts(), remote.part().account(2)),
+            (350, 12_500, 9)
+        );
         let parameters = parse("--short --rate 5").unwrap().parameters();
         assert_eq!((parameters["duration"].as_str(), parameters["rate"].as_str()), ("10", "5.0"));
     }

@@ -1,4 +1,5 @@
-//! One run of several generators: which accounts each has, and how they start together. [`merge`](crate::report::merge) joins their results.
+//! One run of several generators: which accounts each has, and how they start together.
+//! [`merge`](crate::report::merge) joins their results.
 
 use std::str::FromStr;
 use std::time::{Duration, Instant};
@@ -33,7 +34,8 @@ impl Part {
         self.number.saturating_sub(1)
     }
 
-    /// The index that its own account `index` has among those of all generators. They take turns, so any number of them uses the same accounts.
+    /// The index that its own account `index` has among those of all generators. They take turns,
+    /// so any number of them uses the same accounts.
     pub fn account(self, index: u32) -> u32 {
         index.saturating_mul(self.of).saturating_add(self.offset())
     }
@@ -43,9 +45,12 @@ impl FromStr for Part {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Part, String> {
-        let part = text.split_once('/').and_then(|(i, n)| Some(Part { number: i.parse().ok()?, of: n.parse().ok()? }));
-        part.filter(|part| (1..=part.of).contains(&part.number) && part.of <= PARTS_MAX)
-            .ok_or_else(|| format!("expected I/N such as 1/2, with I from 1 to N, and N at most {PARTS_MAX}"))
+        let part = text
+            .split_once('/')
+            .and_then(|(i, n)| Some(Part { number: i.parse().ok()?, of: n.parse().ok()? }));
+        part.filter(|part| (1..=part.of).contains(&part.number) && part.of <= PARTS_MAX).ok_or_else(
+            || format!("expected I/N such as 1/2, with I from 1 to N, and N at most {PARTS_MAX}"),
+        )
     }
 }
 
@@ -61,15 +66,18 @@ pub struct Peers<'a> {
 impl Peers<'_> {
     /// Returns when all generators are ready, within a few round trips of the others.
     ///
-    /// They signal through the ledger, so they need no connection to each other. Each notes the seqs of the others' first accounts, and then
-    /// pays once from its own. It pays again whenever it sees a new one move, because that one may have come too late for the first signal.
+    /// They signal through the ledger, so they need no connection to each other. Each notes the
+    /// seqs of the others' first accounts, and then pays once from its own. It pays again whenever
+    /// it sees a new one move, because that one may have come too late for the first signal.
     ///
     /// # Errors
     /// A generator does not come in time.
     pub fn meet(&self, accounts: &mut Accounts, progress: &mut Progress) -> Result<()> {
         let seq = |address: &Address| self.target.account(address).map(|held| held.seq);
-        let noted = self.others.iter().map(|(number, address)| Ok((*number, address, seq(address)?)));
-        let (mut absent, mut is_due, began) = (noted.collect::<Result<Vec<_>>>()?, true, Instant::now());
+        let noted =
+            self.others.iter().map(|(number, address)| Ok((*number, address, seq(address)?)));
+        let (mut absent, mut is_due, began) =
+            (noted.collect::<Result<Vec<_>>>()?, true, Instant::now());
         loop {
             if is_due {
                 let (signal, _) = accounts.next_payment(0).context("there is no account")?;
@@ -79,7 +87,8 @@ impl Peers<'_> {
             let Some((number, ..)) = absent.first() else { return Ok(()) };
             ensure!(
                 began.elapsed() < PATIENCE,
-                "part {number} was not ready within {} s. Start all parts at once, with the same key and flags",
+                "part {number} was not ready within {} s. Start all parts at once, with the same \
+                 key and flags",
                 PATIENCE.as_secs()
             );
             let (before, all) = (absent.len(), self.others.len());

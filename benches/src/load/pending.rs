@@ -16,21 +16,30 @@ pub struct Rules {
     any_reader: bool,
     /// A payment not final this long after its intended time is given up, nanoseconds.
     pub give_up: u64,
-    /// A payment that is not known to be final this long after it was sent goes to the next gateway.
+    /// A payment that is not known to be final this long after it was sent goes to the next
+    /// gateway.
     pub resend: u64,
     /// Every n-th final payment's receipt is checked; 0 is none.
     pub receipt_every: u64,
 }
 
 impl Rules {
-    /// The gateways of a network of `replicas`, or the one asked for, and the readers: two are enough for all gateways.
+    /// The gateways of a network of `replicas`, or the one asked for, and the readers: two are
+    /// enough for all gateways.
     pub fn new(replicas: u8, gateway: Option<u8>, give_up: u64, receipt_every: u64) -> Rules {
         let gateways: Vec<u8> = gateway.map_or_else(|| (0..replicas).collect(), |only| vec![only]);
         let readers = match gateway {
             Some(only) => vec![only.saturating_add(1).checked_rem(replicas).unwrap_or(0)],
             None => (0..replicas.min(2)).collect(),
         };
-        Rules { gateways, readers, any_reader: false, give_up, resend: 3_000_000_000, receipt_every }
+        Rules {
+            gateways,
+            readers,
+            any_reader: false,
+            give_up,
+            resend: 3_000_000_000,
+            receipt_every,
+        }
     }
 
     /// Reads from all `replicas`, so that no report is missed while one of them is away.

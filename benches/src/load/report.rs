@@ -11,8 +11,8 @@ use super::schedule::to_f64;
 use super::session::Measured;
 use crate::report::limit;
 use crate::result::{
-    Arrivals, BesideProver, Calibration, Checks, Costs, FORMAT, Flood, Generator, Latencies, Machine, Mode, Outcome,
-    Overload, PartRecord, Soak, SweepPoint,
+    Arrivals, BesideProver, Calibration, Checks, Costs, FORMAT, Flood, Generator, Latencies,
+    Machine, Mode, Outcome, Overload, PartRecord, Soak, SweepPoint,
 };
 
 /// What is collected on the way.
@@ -73,7 +73,8 @@ impl Report {
             commit: self.commit,
             parameters: options.parameters(),
             machine: self.machine,
-            sync: "every commit that a step asks to sync, one sync for all steps of a commit (the node's only setting)"
+            sync: "every commit that a step asks to sync, one sync for all steps of a commit (the \
+                   node's only setting)"
                 .into(),
             counts: ledger.counts(),
             sweep: self.sweep,
@@ -97,15 +98,23 @@ impl Report {
             outcome.part = options.part.map(|part| PartRecord {
                 part,
                 accounts: self.accounts,
-                window_unix_ms: measured.began.duration_since(UNIX_EPOCH).map_or(0, |since| nanos(since) / 1_000_000),
+                window_unix_ms: measured
+                    .began
+                    .duration_since(UNIX_EPOCH)
+                    .map_or(0, |since| nanos(since) / 1_000_000),
                 same_shard: measured.figures.same.encode(),
                 cross_shard: measured.figures.cross.encode(),
-                calls: measured.calls.as_ref().map(|(_, latencies)| encode(latencies)).unwrap_or_default(),
+                calls: measured
+                    .calls
+                    .as_ref()
+                    .map(|(_, latencies)| encode(latencies))
+                    .unwrap_or_default(),
             });
             fill(&mut outcome, options, measured);
             outcome.limit = outcome.complete.then(|| limit::find(&outcome));
         }
-        if let Some((costs, calibration)) = outcome.costs.as_mut().zip(outcome.calibration.as_ref()) {
+        if let Some((costs, calibration)) = outcome.costs.as_mut().zip(outcome.calibration.as_ref())
+        {
             let checks_us = calibration.signature_us() * f64::from(options.replicas);
             costs.payment_over_signature_checks = costs.payment_cpu_us.map(|us| us / checks_us);
         }
@@ -116,12 +125,15 @@ impl Report {
         let mut parts = Vec::new();
         match self.mode {
             Mode::Namespaces => parts.push(
-                "bandwidth and throughput of a real network (packets between replicas go through one router process, and all share one machine)"
+                "bandwidth and throughput of a real network (packets between replicas go through \
+                 one router process, and all share one machine)"
                     .to_owned(),
             ),
-            Mode::Endpoints => parts.push("what the network's processes used, since others started them".to_owned()),
+            Mode::Endpoints => parts
+                .push("what the network's processes used, since others started them".to_owned()),
             _ => parts.push(
-                "delay, loss and bandwidth of a real network (all replicas and the generator share one machine's cores, memory, disk and loopback)"
+                "delay, loss and bandwidth of a real network (all replicas and the generator \
+                 share one machine's cores, memory, disk and loopback)"
                     .to_owned(),
             ),
         }
@@ -129,15 +141,25 @@ impl Report {
             parts.push(format!("larger committees than {}", options.replicas));
         }
         if options.shards > 1 && self.mode != Mode::Endpoints {
-            parts.push("the throughput of a network whose shards have machines of their own: figures are per shard and are not added up".into());
+            parts.push(
+                "the throughput of a network whose shards have machines of their own: figures are \
+                 per shard and are not added up"
+                    .into(),
+            );
         }
         if options.cross_share <= 0.0 {
             parts.push("payments between shards".into());
         }
         if arrivals(options) != Arrivals::OpenLoop {
-            parts.push("latency under a load that does not wait for the network (closed loop)".into());
+            parts.push(
+                "latency under a load that does not wait for the network (closed loop)".into(),
+            );
         }
-        parts.push("faulty replicas; wallets that send one payment a call (payments are grouped into calls of what is due); states of more accounts".into());
+        parts.push(
+            "faulty replicas; wallets that send one payment a call (payments are grouped into \
+             calls of what is due); states of more accounts"
+                .into(),
+        );
         format!("This run does not show: {}.", parts.join("; "))
     }
 }
@@ -180,7 +202,12 @@ fn fill(outcome: &mut Outcome, options: &Options, measured: Measured) {
         busiest_thread: measured.used.as_ref().and_then(|used| used.generator_thread),
         socket_wait: measured.socket_wait,
         pre_signed: !options.live_signed && measured.figures.signed_live == 0,
-        placed: if options.access.is_running() { "started apart from the network" } else { "same machine" }.into(),
+        placed: if options.access.is_running() {
+            "started apart from the network"
+        } else {
+            "same machine"
+        }
+        .into(),
     };
     outcome.seconds = measured.figures.seconds;
     outcome.calls = measured.calls.map(|(calls, _)| calls);
@@ -193,11 +220,13 @@ fn fill(outcome: &mut Outcome, options: &Options, measured: Measured) {
 fn used_in(outcome: &mut Outcome, used: Used, certified: u64, options: &Options) {
     outcome.replica_cpu_us_per_payment = used.replica_cpu_us(certified);
     outcome.generator_cpu_us_per_payment = used.generator_cpu_us(certified);
-    // Each payment is written by the replicas of one shard. Their counters also cover the payments of other generators.
+    // Each payment is written by the replicas of one shard. Their counters also cover the payments
+    // of other generators.
     let is_all = certified > 0
         && options.part().of == 1
         && used.replicas_read == u32::from(options.shards).saturating_mul(options.replicas.into());
-    let per_payment = |sum: u64| is_all.then(|| to_f64(sum) / f64::from(options.replicas) / to_f64(certified));
+    let per_payment =
+        |sum: u64| is_all.then(|| to_f64(sum) / f64::from(options.replicas) / to_f64(certified));
     outcome.fsyncs_per_payment = used.syncs.and_then(per_payment);
     outcome.bytes_written_per_payment = used.bytes_written.and_then(per_payment);
     outcome.holds = used.holds;

@@ -1,7 +1,8 @@
 //! When payments are due: an absolute schedule that does not know how the network does.
 //!
-//! Times are nanoseconds from the harness's own start. The schedule of a rate is computed from its beginning (arrival k at k/rate) and not
-//! from arrival to arrival, so rounding does not add up and a late generator finds everything it missed, each with its own intended time.
+//! Times are nanoseconds from the harness's own start. The schedule of a rate is computed from its
+//! beginning (arrival k at k/rate) and not from arrival to arrival, so rounding does not add up and
+//! a late generator finds everything it missed, each with its own intended time.
 
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
@@ -67,7 +68,11 @@ pub fn to_f64(value: u64) -> f64 {
 }
 
 /// Rounds down; negative and not finite are 0.
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "`as` saturates, which is wanted")]
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "`as` saturates, which is wanted"
+)]
 pub fn to_u64(value: f64) -> u64 {
     value as u64
 }
@@ -86,7 +91,8 @@ mod tests {
         let mut schedule = Schedule::new(5 * SECOND, 6 * SECOND, 3.0, None);
         assert_eq!(schedule.next(), Some(5 * SECOND));
         assert_eq!(schedule.take(5 * SECOND - 1), None);
-        // A generator that wakes up late gets all of them, with the times it should have woken up at.
+        // A generator that wakes up late gets all of them, with the times it should have woken up
+        // at.
         let all: Vec<_> = std::iter::from_fn(|| schedule.take(10 * SECOND)).collect();
         assert_eq!(all, [5_000_000_000, 5_333_333_333, 5_666_666_666]);
         assert_eq!(schedule.next(), None);

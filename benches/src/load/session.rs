@@ -1,4 +1,5 @@
-//! Runs steps over one network: signing ahead, measurements, progress, and a check that the network still runs.
+//! Runs steps over one network: signing ahead, measurements, progress, and a check that the network
+//! still runs.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -64,12 +65,16 @@ impl Measured {
     pub fn generator(&self) -> (bool, String) {
         let lag = quantile_ms(&self.figures.lag, 0.99);
         let busy = self.used.as_ref().and_then(|used| used.generator_thread);
-        let not_sent = refusals(&self.counts.1, "not_sent").saturating_sub(refusals(&self.counts.0, "not_sent"));
+        let not_sent = refusals(&self.counts.1, "not_sent")
+            .saturating_sub(refusals(&self.counts.0, "not_sent"));
         let mut limits = Vec::new();
         if lag > LAG_MS_MAX {
             let idle = busy.filter(|busy| *busy < BUSY_MAX / 2.0);
             let why = idle.map_or(String::new(), |busy| {
-                format!(", although its busiest thread used {:.0} % of a core: others had the cores", busy * 100.0)
+                format!(
+                    ", although its busiest thread used {:.0} % of a core: others had the cores",
+                    busy * 100.0
+                )
             });
             limits.push(format!("sends were late by {lag:.0} ms at p99{why}"));
         }
@@ -78,7 +83,9 @@ impl Measured {
         }
         let limited = !limits.is_empty();
         if !limited {
-            let busy = busy.map_or(String::new(), |busy| format!(", busiest thread {:.0} % of a core", busy * 100.0));
+            let busy = busy.map_or(String::new(), |busy| {
+                format!(", busiest thread {:.0} % of a core", busy * 100.0)
+            });
             limits.push(format!("sends late by {lag:.1} ms at p99{busy}"));
         }
         if self.figures.waited > 0 {
@@ -145,7 +152,12 @@ impl<'a> Session<'a> {
         options: &'a Options,
         processes: Option<&'a mut Processes>,
     ) -> Session<'a> {
-        let shards = engine.ledger.queues().map(|(shard, _)| shard).max().map_or(1.0, |last| f64::from(last) + 1.0);
+        let shards = engine
+            .ledger
+            .queues()
+            .map(|(shard, _)| shard)
+            .max()
+            .map_or(1.0, |last| f64::from(last) + 1.0);
         let pressure = engine.wire().pressure();
         let eyes = Eyes { meter, progress, processes, failure: None };
         Session { peers: None, caller: None, engine, pressure, eyes, options, shards, best: 0.0 }
@@ -162,13 +174,17 @@ impl<'a> Session<'a> {
     /// A replica has ended, or another generator has not come.
     pub fn run(&mut self, step: &Step, name: &str) -> Result<Measured> {
         let seconds = step.warm_up.saturating_add(step.duration).as_secs_f64();
-        // What a closed loop will reach is not known. A guess is enough, because the rest is signed live.
+        // What a closed loop will reach is not known. A guess is enough, because the rest is signed
+        // live.
         let (guess, pulse) = match step.load {
             Load::Open { rate, .. } => (rate, self.options.pulse(Some(rate * self.shards))),
-            Load::Closed { in_flight } => {
-                ((to_f64(in_flight) * 20.0).min(30_000.0).max(2.0 * self.best), self.options.pulse(None))
+            Load::Closed { in_flight } => (
+                (to_f64(in_flight) * 20.0).min(30_000.0).max(2.0 * self.best),
+                self.options.pulse(None),
+            ),
+            Load::Batches { size } => {
+                ((to_f64(size) * 500.0).min(30_000.0 / self.shards), Duration::ZERO)
             }
-            Load::Batches { size } => ((to_f64(size) * 500.0).min(30_000.0 / self.shards), Duration::ZERO),
         };
         let total = to_u64(guess * self.shards * seconds);
         if !self.options.live_signed {
@@ -182,14 +198,18 @@ impl<'a> Session<'a> {
         let (waited, before) = (self.pressure.worst(), self.engine.ledger.counts());
         let (mut figures, calls) = std::thread::scope(|scope| {
             let calls = self.caller.as_ref().map(|caller| scope.spawn(|| caller.run(step)));
-            (self.engine.run(step, pulse, &mut self.eyes), calls.and_then(|calls| calls.join().ok()))
+            (
+                self.engine.run(step, pulse, &mut self.eyes),
+                calls.and_then(|calls| calls.join().ok()),
+            )
         });
         if let Some(failure) = &self.eyes.failure {
             bail!("{failure}");
         }
         let used = self.eyes.meter.used();
         let origin = self.engine.instant(figures.window.0);
-        let began = SystemTime::now().checked_sub(origin.elapsed()).unwrap_or(SystemTime::UNIX_EPOCH);
+        let began =
+            SystemTime::now().checked_sub(origin.elapsed()).unwrap_or(SystemTime::UNIX_EPOCH);
         self.eyes.meter.fill(&mut figures.seconds, origin);
         let waited = self.pressure.worst().saturating_sub(waited).as_secs_f64();
         let socket_wait = waited / seconds.max(1e-9);
@@ -203,8 +223,9 @@ impl<'a> Session<'a> {
     pub fn point(&self, rate: f64, measured: &Measured) -> SweepPoint {
         let all = measured.figures.all();
         let (before, after) = &measured.counts;
-        let lost =
-            |counts: &Counts| counts.rejected_total().saturating_add(counts.expired).saturating_add(counts.timed_out);
+        let lost = |counts: &Counts| {
+            counts.rejected_total().saturating_add(counts.expired).saturating_add(counts.timed_out)
+        };
         let observed = Observed {
             rate,
             certified_per_second: measured.certified_per_second(),
@@ -220,7 +241,8 @@ impl<'a> Session<'a> {
             certified_per_second: observed.certified_per_second,
             p50_ms: quantile_ms(all.of(Stage::Certified), 0.5),
             p99_ms: observed.p99_ms,
-            backlog_growth: growth.saturating_sub(i64::try_from(observed.backlog_middle).unwrap_or(0)),
+            backlog_growth: growth
+                .saturating_sub(i64::try_from(observed.backlog_middle).unwrap_or(0)),
             held,
             reason,
             generator_limited: measured.generator().0,
@@ -234,7 +256,8 @@ impl<'a> Session<'a> {
         let why = if reason.is_empty() { String::new() } else { format!(" ({reason})") };
         let limited = if point.generator_limited { "; the generator was the limit" } else { "" };
         self.eyes.progress.say(&format!(
-            "  {rate:.0}/s: certified {certified_per_second:.0}/s, p50 {p50_ms:.1} ms, p99 {p99_ms:.1} ms: {verdict}{why}{limited}"
+            "  {rate:.0}/s: certified {certified_per_second:.0}/s, p50 {p50_ms:.1} ms, p99 \
+             {p99_ms:.1} ms: {verdict}{why}{limited}"
         ));
     }
 
@@ -245,7 +268,12 @@ impl<'a> Session<'a> {
 
     /// Refusals so far, of all kinds.
     pub fn refusals(&self) -> u64 {
-        self.engine.ledger.counts().refusals.values().fold(0, |sum, count| sum.saturating_add(*count))
+        self.engine
+            .ledger
+            .counts()
+            .refusals
+            .values()
+            .fold(0, |sum, count| sum.saturating_add(*count))
     }
 
     /// Gaps in subscriptions so far.

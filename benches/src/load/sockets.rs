@@ -1,7 +1,8 @@
 //! WebSockets to the network: several for calls to gateways, and one to each reader.
 //!
-//! A broken connection is opened again and its unanswered calls are reported lost. Their payments are sent again with the same bytes. Queues are
-//! bounded: [`Wire::send`] refuses a call if the gateway is too slow.
+//! A broken connection is opened again and its unanswered calls are reported lost. Their payments
+//! are sent again with the same bytes. Queues are bounded: [`Wire::send`] refuses a call if the
+//! gateway is too slow.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -36,7 +37,8 @@ const QUEUE: usize = 64;
 const AGAIN: Duration = Duration::from_millis(200);
 /// Longest wait for a connection.
 const CONNECT: Duration = Duration::from_secs(5);
-/// A node pings every 20 s by default. After this silence a connection is dead, which TCP never tells a side that only reads.
+/// A node pings every 20 s by default. After this silence a connection is dead, which TCP never
+/// tells a side that only reads.
 const SILENCE: Duration = Duration::from_secs(30);
 
 /// How long connections waited until the node took their bytes.
@@ -56,7 +58,9 @@ impl Pressure {
     /// The most any connection has waited so far.
     pub fn worst(&self) -> Duration {
         let waits = self.waits.lock().unwrap_or_else(PoisonError::into_inner);
-        Duration::from_nanos(waits.iter().map(|wait| wait.load(Ordering::Relaxed)).max().unwrap_or(0))
+        Duration::from_nanos(
+            waits.iter().map(|wait| wait.load(Ordering::Relaxed)).max().unwrap_or(0),
+        )
     }
 }
 
@@ -76,7 +80,8 @@ struct Gateway {
 }
 
 impl Sockets {
-    /// Starts the connections on the runtime this is called in: `connections` to each gateway, one to each reader.
+    /// Starts the connections on the runtime this is called in: `connections` to each gateway, one
+    /// to each reader.
     ///
     /// Waits until every reader has subscribed, so that no payment is sent unheard.
     ///
@@ -92,7 +97,9 @@ impl Sockets {
         for reader in readers {
             let (subscribed, done) = tokio::sync::oneshot::channel();
             tokio::spawn(listen(reader.clone(), events.clone(), subscribed));
-            let failed = |text: String| anyhow::anyhow!("subscribing to the stages at {}: {text}", reader.client.url());
+            let failed = |text: String| {
+                anyhow::anyhow!("subscribing to the stages at {}: {text}", reader.client.url())
+            };
             done.await.map_err(|error| failed(error.to_string()))?.map_err(failed)?;
         }
         let gateways = gateways
@@ -123,17 +130,26 @@ impl Sockets {
 
 impl Wire for Sockets {
     fn send(&mut self, shard: u32, gateway: u8, call: u64, text: String) -> bool {
-        let Some(gateway) = self.gateways.iter_mut().find(|g| g.shard == shard && g.replica == gateway) else {
+        let Some(gateway) =
+            self.gateways.iter_mut().find(|g| g.shard == shard && g.replica == gateway)
+        else {
             return false;
         };
         gateway.turn = gateway.turn.wrapping_add(1);
         let mut text = text;
         for offset in 0..gateway.connections.len() {
-            let index = gateway.turn.wrapping_add(offset).checked_rem(gateway.connections.len()).unwrap_or(0);
+            let index = gateway
+                .turn
+                .wrapping_add(offset)
+                .checked_rem(gateway.connections.len())
+                .unwrap_or(0);
             let Some(connection) = gateway.connections.get(index) else { continue };
             match connection.try_send((call, text)) {
                 Ok(()) => return true,
-                Err(queue::error::TrySendError::Full((_, back)) | queue::error::TrySendError::Closed((_, back))) => {
+                Err(
+                    queue::error::TrySendError::Full((_, back))
+                    | queue::error::TrySendError::Closed((_, back)),
+                ) => {
                     text = back;
                 }
             }
@@ -152,15 +168,31 @@ async fn connect(url: &str) -> Result<Socket, String> {
 /// Opens the WebSocket of the endpoint with this `http` or `https` URL.
 async fn handshake(url: &str) -> anyhow::Result<Socket> {
     let url: Uri = url.replacen("http", "ws", 1).parse()?;
-    let (host, has_tls) = (url.host().unwrap_or_default().trim_matches(['[', ']']), url.scheme_str() == Some("wss"));
-    let tcp = TcpStream::connect((host, url.port_u16().unwrap_or(if has_tls { 443 } else { 80 }))).await?;
-    // Nagle's algorithm would hold small calls back for the delayed acknowledgement of the one before.
+    let (host, has_tls) =
+        (url.host().unwrap_or_default().trim_matches(['[', ']']), url.scheme_str() == Some("wss"));
+    let tcp = TcpStream::connect((host, url.port_u16().unwrap_or(if has_tls { 443 } else { 80 })))
+        .await?;
+    // Nagle's algorithm would hold small calls back for the delayed acknowledgement of the one
+    // before.
     tcp.set_nodelay(true)?;
     let transport: Box<dyn Transport> = if has_tls {
-        #[allow(deprecated, reason = "newer versions of rustls recommend aws-lc-rs, which takes much longer to build")]
-        let config = rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
-        let config = config.with_safe_default_protocol_versions()?.with_platform_verifier()?.with_no_client_auth();
-        Box::new(tokio_rustls::TlsConnector::from(Arc::new(config)).connect(host.to_owned().try_into()?, tcp).await?)
+        #[allow(
+            deprecated,
+            reason = "newer versions of rustls recommend aws-lc-rs, which takes much longer to \
+                      build"
+        )]
+        let config = rustls::ClientConfig::builder_with_provider(Arc::new(
+            rustls::crypto::ring::default_provider(),
+        ));
+        let config = config
+            .with_safe_default_protocol_versions()?
+            .with_platform_verifier()?
+            .with_no_client_auth();
+        Box::new(
+            tokio_rustls::TlsConnector::from(Arc::new(config))
+                .connect(host.to_owned().try_into()?, tcp)
+                .await?,
+        )
     } else {
         Box::new(tcp)
     };
@@ -196,7 +228,8 @@ async fn submit(
             over = write(sink, &mut calls, &open, &wait) => over,
             () = read(stream, &events, &open) => false,
         };
-        let calls: Vec<u64> = open.into_inner().unwrap_or_else(PoisonError::into_inner).into_iter().collect();
+        let calls: Vec<u64> =
+            open.into_inner().unwrap_or_else(PoisonError::into_inner).into_iter().collect();
         let told = calls.is_empty() || events.send(Event::Lost { calls }).is_ok();
         if over || !told {
             return;
@@ -223,7 +256,11 @@ async fn write(
     true
 }
 
-async fn read(mut stream: SplitStream<Socket>, events: &mpsc::Sender<Event>, open: &Mutex<BTreeSet<u64>>) {
+async fn read(
+    mut stream: SplitStream<Socket>,
+    events: &mpsc::Sender<Event>,
+    open: &Mutex<BTreeSet<u64>>,
+) {
     while let Ok(Some(Ok(message))) = tokio::time::timeout(SILENCE, stream.next()).await {
         let Message::Text(text) = message else { continue };
         let Some((call, answer)) = answer(text.as_str()) else { continue };
@@ -247,7 +284,10 @@ async fn listen(
             Err(reason) => reason,
         };
         // Reading and funding the accounts may just have used up our rate.
-        if subscribed.is_some() && reason.contains(ErrorKind::RateLimited.word()) && began.elapsed() < SILENCE {
+        if subscribed.is_some()
+            && reason.contains(ErrorKind::RateLimited.word())
+            && began.elapsed() < SILENCE
+        {
             tokio::time::sleep(AGAIN).await;
             continue;
         }

@@ -1,4 +1,5 @@
-//! Runs of several steps: the search for the highest rate within a bound on latency, and what a long or an overloaded run says.
+//! Runs of several steps: the search for the highest rate within a bound on latency, and what a
+//! long or an overloaded run says.
 
 use anyhow::Result;
 
@@ -39,15 +40,19 @@ pub fn judge(seen: &Observed, p99_bound_ms: f64) -> (bool, String) {
     } else if seen.certified_per_second < 0.97 * seen.rate {
         format!("{:.0}/s certified of {:.0}/s offered", seen.certified_per_second, seen.rate)
     } else if growth > allowed {
-        format!("the backlog grows: {} in flight in the middle, {} at the end", seen.backlog_middle, seen.backlog_end)
+        format!(
+            "the backlog grows: {} in flight in the middle, {} at the end",
+            seen.backlog_middle, seen.backlog_end
+        )
     } else {
         return (true, String::new());
     };
     (false, reason)
 }
 
-/// Finds the highest rate that is held, to within the factor `within`: up from `start` in long strides, then by bisection. Answers it
-/// (`None`: not even the lowest is) with all points, by rate.
+/// Finds the highest rate that is held, to within the factor `within`: up from `start` in long
+/// strides, then by bisection. Answers it (`None`: not even the lowest is) with all points, by
+/// rate.
 ///
 /// # Errors
 /// Whatever `measure` fails with.
@@ -83,19 +88,22 @@ pub fn find_max(
     Ok((held, points))
 }
 
-/// When a network is itself again after an overload: the start of the first second from which on every one has p99 under the bound and
-/// certifies what is offered.
+/// When a network is itself again after an overload: the start of the first second from which on
+/// every one has p99 under the bound and certifies what is offered.
 pub fn recovered_after_s(seconds: &[Second], rate: f64, p99_bound_ms: f64) -> Option<f64> {
     let well = |second: &Second| {
-        second.certified_p99_ms.is_some_and(|p99| p99 <= p99_bound_ms) && to_f64(second.certified) >= 0.9 * rate
+        second.certified_p99_ms.is_some_and(|p99| p99 <= p99_bound_ms)
+            && to_f64(second.certified) >= 0.9 * rate
     };
-    let ill = seconds.iter().rposition(|second| !well(second)).map_or(0, |index| index.saturating_add(1));
+    let ill =
+        seconds.iter().rposition(|second| !well(second)).map_or(0, |index| index.saturating_add(1));
     (ill < seconds.len()).then(|| to_f64(u64::try_from(ill).unwrap_or(u64::MAX)))
 }
 
 /// First fifth of a long run against its last.
 pub fn soak(seconds: &[Second]) -> Option<Soak> {
-    let window: Vec<&Second> = seconds.iter().filter(|second| second.at_s >= 0 && second.offered > 0).collect();
+    let window: Vec<&Second> =
+        seconds.iter().filter(|second| second.at_s >= 0 && second.offered > 0).collect();
     let fifth = window.len().checked_div(5).filter(|fifth| *fifth > 0)?;
     let first = window.get(..fifth)?;
     let last = window.get(window.len().saturating_sub(fifth)..)?;
@@ -109,7 +117,9 @@ pub fn soak(seconds: &[Second]) -> Option<Soak> {
     let in_flight = |part| median(part, |second| Some(to_f64(second.in_flight)));
     let memory = |part: &[&Second]| {
         let all: Vec<u64> = part.iter().filter_map(|second| second.replica_rss_bytes).collect();
-        all.iter().fold(0_u64, |sum, rss| sum.saturating_add(*rss)).checked_div(u64::try_from(all.len()).ok()?)
+        all.iter()
+            .fold(0_u64, |sum, rss| sum.saturating_add(*rss))
+            .checked_div(u64::try_from(all.len()).ok()?)
     };
     Some(Soak {
         duration_s: to_f64(u64::try_from(window.len()).unwrap_or(0)),
@@ -135,7 +145,9 @@ mod tests {
 
     #[test]
     fn search_ends_near_the_limit_from_below_and_from_above() {
-        for (start, limit) in [(1_000.0, 12_345.0), (1_000.0, 300.0), (50_000.0, 29_000.0), (1_000.0, 1_000.0)] {
+        for (start, limit) in
+            [(1_000.0, 12_345.0), (1_000.0, 300.0), (50_000.0, 29_000.0), (1_000.0, 1_000.0)]
+        {
             let (found, points) = find_max(start, 200.0, 1.05, network(limit)).unwrap();
             let found = found.unwrap();
             assert!(found <= limit && found * 1.05 >= limit, "{found} for {limit}");
@@ -168,12 +180,24 @@ mod tests {
     }
 
     fn second(at_s: i64, p99: f64, certified: u64) -> Second {
-        Second { at_s, offered: 100, certified, certified_p99_ms: Some(p99), in_flight: 10, ..Second::default() }
+        Second {
+            at_s,
+            offered: 100,
+            certified,
+            certified_p99_ms: Some(p99),
+            in_flight: 10,
+            ..Second::default()
+        }
     }
 
     #[test]
     fn recovery_counts_from_the_last_bad_second() {
-        let seconds = [second(0, 900.0, 100), second(1, 100.0, 100), second(2, 300.0, 100), second(3, 90.0, 99)];
+        let seconds = [
+            second(0, 900.0, 100),
+            second(1, 100.0, 100),
+            second(2, 300.0, 100),
+            second(3, 90.0, 99),
+        ];
         assert_eq!(recovered_after_s(&seconds, 100.0, 200.0), Some(3.0));
         assert_eq!(recovered_after_s(&seconds[..3], 100.0, 200.0), None);
         assert_eq!(recovered_after_s(&seconds[3..], 100.0, 200.0), Some(0.0));

@@ -34,7 +34,8 @@ use crate::result::{BesideProver, Calibration, Costs, Flood, Mode, Outcome, Over
 const FULL_BATCH: u32 = 1_000;
 /// Payments in flight per shard while `--capacity` measures the highest sustained rate.
 const IN_FLIGHT: u64 = 4_000;
-/// What a run at the maximum is compared with afterwards: the share of it that a soak and a recovery run at.
+/// What a run at the maximum is compared with afterwards: the share of it that a soak and a
+/// recovery run at.
 const BELOW_MAXIMUM: f64 = 0.7;
 /// How long the network is overloaded, and with --short.
 const OVERLOADED: (Duration, Duration) = (Duration::from_secs(20), Duration::from_secs(10));
@@ -45,13 +46,15 @@ const RECOVERY: Duration = Duration::from_secs(15);
 /// Longest measurement beside a hostile peer.
 const FLOODED: Duration = Duration::from_secs(30);
 
-/// Runs `options` to an outcome. The outcome of a run that is interrupted or fails on the way is returned too, marked as incomplete.
+/// Runs `options` to an outcome. The outcome of a run that is interrupted or fails on the way is
+/// returned too, marked as incomplete.
 ///
 /// # Errors
 /// What keeps the run from beginning.
 pub fn run(options: &Options) -> Result<Outcome> {
     options.check()?;
-    let started_unix_s = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
+    let started_unix_s =
+        SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
     let key = options.access.key()?;
     let stop = Arc::new(AtomicBool::new(false));
     let mut progress = Progress::new(Arc::clone(&stop));
@@ -68,7 +71,8 @@ pub fn run(options: &Options) -> Result<Outcome> {
     };
     let before = calibrate(&mut progress)?;
     let (mut processes, target) = network(options, &folder, &mut progress)?;
-    let (shards, replicas, epoch_ms) = (target.shards().try_into()?, target.replicas(), target.genesis.epoch_ms);
+    let (shards, replicas, epoch_ms) =
+        (target.shards().try_into()?, target.replicas(), target.genesis.epoch_ms);
     let options = &Options { shards, replicas, epoch_ms, ..options.clone() };
     let rules = rules(options, &target)?;
     let mut report = Report { started_unix_s, commit: commit(), ..Report::default() };
@@ -80,13 +84,15 @@ pub fn run(options: &Options) -> Result<Outcome> {
         Some(key) => funding::load_accounts(key, level, index),
         None => smt_genesis::load_accounts(options.seed, level, index),
     };
-    let first_of = |offset| keys(offset).first().map(|key| key.public().address()).unwrap_or_default();
+    let first_of =
+        |offset| keys(offset).first().map(|key| key.public().address()).unwrap_or_default();
     report.accounts = format!("{} in {}", first_of(0).to_bech32(target.hrp()), target.hash);
     progress.begin(&format!("deriving {} accounts per shard", options.own_accounts()));
     let Options { seed, cross_share, hot_share, hot_accounts, .. } = *options;
     let plan = Plan { seed, cross_share, hot_share, hot_accounts };
     let own_keys = |index| keys(part.account(index));
-    let mut accounts = Accounts::derive(target.genesis.network, level, options.own_accounts(), plan, own_keys);
+    let mut accounts =
+        Accounts::derive(target.genesis.network, level, options.own_accounts(), plan, own_keys);
     let caller = Caller::new(options, &target, &accounts, Arc::clone(&stop)).context("--call")?;
     let unused = Held { balance: options.balance, ..Held::default() };
     let initial = match &key {
@@ -96,14 +102,16 @@ pub fn run(options: &Options) -> Result<Outcome> {
     };
     ensure!(
         !initial.contains(&Held::default()),
-        "this network has not funded {} accounts of seed {seed} in each shard. Name a key that funds them, with --from or --key-file",
+        "this network has not funded {} accounts of seed {seed} in each shard. Name a key that \
+         funds them, with --from or --key-file",
         options.accounts()
     );
     (0..).zip(&initial).for_each(|(account, held)| accounts.start_at(account, held.seq));
 
     let (events, received) = mpsc::channel();
     let (gateways, readers) = roles(&target, &rules);
-    let sockets = runtime.block_on(Sockets::open(&gateways, &readers, options.connections, &events))?;
+    let sockets =
+        runtime.block_on(Sockets::open(&gateways, &readers, options.connections, &events))?;
     drop(events);
     let ledger = LoadLedger::new(accounts, target.shards(), rules);
     let engine = Engine::new(ledger, sockets, received, Arc::clone(&stop));
@@ -128,7 +136,10 @@ pub fn run(options: &Options) -> Result<Outcome> {
         progress.begin("checking money, roots, receipts and balances");
         checks::all(&target, &ledger, &initial)
     } else {
-        crate::result::Checks { accounting: checks::accounting(&ledger.counts(), false), ..Default::default() }
+        crate::result::Checks {
+            accounting: checks::accounting(&ledger.counts(), false),
+            ..Default::default()
+        }
     };
     if let Some(processes) = &mut processes {
         progress.begin("stopping the network");
@@ -168,11 +179,15 @@ impl RunFolder {
     fn new(options: &Options) -> Result<RunFolder> {
         let name = tempfile::Builder::new().prefix("smt-bench-").to_owned();
         match &options.state {
-            None => Ok(RunFolder::Temporary(name.tempdir().context("making a temporary directory")?)),
+            None => {
+                Ok(RunFolder::Temporary(name.tempdir().context("making a temporary directory")?))
+            }
             Some(parent) => {
-                std::fs::create_dir_all(parent).with_context(|| format!("making {}", parent.display()))?;
-                let made =
-                    name.tempdir_in(parent).with_context(|| format!("making a directory in {}", parent.display()))?;
+                std::fs::create_dir_all(parent)
+                    .with_context(|| format!("making {}", parent.display()))?;
+                let made = name
+                    .tempdir_in(parent)
+                    .with_context(|| format!("making a directory in {}", parent.display()))?;
                 Ok(RunFolder::Kept(made.keep()))
             }
         }
@@ -187,7 +202,11 @@ impl RunFolder {
 }
 
 /// The network to load: started here, or the one that is there.
-fn network(options: &Options, folder: &RunFolder, progress: &mut Progress) -> Result<(Option<Processes>, Target)> {
+fn network(
+    options: &Options,
+    folder: &RunFolder,
+    progress: &mut Progress,
+) -> Result<(Option<Processes>, Target)> {
     if options.access.is_running() {
         return Ok((None, options.access.target()?));
     }
@@ -203,24 +222,31 @@ fn network(options: &Options, folder: &RunFolder, progress: &mut Progress) -> Re
     Ok((Some(processes), target))
 }
 
-/// The rules of the run. They number each shard's endpoints from 0, and use as many as every shard has.
+/// The rules of the run. They number each shard's endpoints from 0, and use as many as every shard
+/// has.
 fn rules(options: &Options, target: &Target) -> Result<Rules> {
     let listed = (0..target.shards()).map(|shard| (target.of_shard(shard).count(), shard));
     let (width, shard) = listed.min().unwrap_or_default();
     ensure!(
         width >= 2,
-        "shard {shard} has {width} of its replicas among the endpoints, but one has to take a payment and another to report it. \
-         List at least two of each shard with --endpoints"
+        "shard {shard} has {width} of its replicas among the endpoints, but one has to take a \
+         payment and another to report it. List at least two of each shard with --endpoints"
     );
-    ensure!(options.cross_share <= 0.0 || target.shards() > 1, "--cross-share needs several shards");
+    ensure!(
+        options.cross_share <= 0.0 || target.shards() > 1,
+        "--cross-share needs several shards"
+    );
     let width = u8::try_from(width)?;
     ensure!(options.gateway.is_none_or(|only| only < width), "--gateway must be below {width}");
-    let rules = Rules::new(width, options.gateway, nanos(options.give_up()), options.every_receipt());
+    let rules =
+        Rules::new(width, options.gateway, nanos(options.give_up()), options.every_receipt());
     // Each account pays through one gateway.
-    let least = u32::try_from(rules.gateways.len())?.saturating_mul(match options.capacity || options.costs {
-        true => FULL_BATCH,
-        false => options.part().of,
-    });
+    let least = u32::try_from(rules.gateways.len())?.saturating_mul(
+        match options.capacity || options.costs {
+            true => FULL_BATCH,
+            false => options.part().of,
+        },
+    );
     ensure!(options.accounts() >= least, "this run needs --accounts {least} or more");
     Ok(if options.all_readers { rules.with_all_readers(width) } else { rules })
 }
@@ -228,7 +254,8 @@ fn rules(options: &Options, target: &Target) -> Result<Rules> {
 /// The endpoints that take payments and those that are listened to, numbered as in the rules.
 fn roles(target: &Target, rules: &Rules) -> (Vec<Endpoint>, Vec<Endpoint>) {
     let pick = |wanted: &[u8]| {
-        let numbered = (0..target.shards()).flat_map(|shard| target.of_shard(shard).zip(0..=u8::MAX));
+        let numbered =
+            (0..target.shards()).flat_map(|shard| target.of_shard(shard).zip(0..=u8::MAX));
         let picked = numbered.filter(|(_, number)| wanted.contains(number));
         picked.map(|(endpoint, replica)| Endpoint { replica, ..endpoint.clone() }).collect()
     };
@@ -236,15 +263,28 @@ fn roles(target: &Target, rules: &Rules) -> (Vec<Endpoint>, Vec<Endpoint>) {
 }
 
 /// The steps that were asked for.
-fn drive(options: &Options, dir: &Path, target: &Target, session: &mut Session<'_>, report: &mut Report) -> Result<()> {
+fn drive(
+    options: &Options,
+    dir: &Path,
+    target: &Target,
+    session: &mut Session<'_>,
+    report: &mut Report,
+) -> Result<()> {
     let (warm_up, duration) = (options.warm_up(), options.duration());
     let short_warm_up = warm_up.min(Duration::from_secs(2));
     let (mut rate, part) = (options.rate(), options.part());
     let poisson = options.poisson.then_some(options.seed.wrapping_add(part.offset().into()));
     let open = |rate| Load::Open { rate: rate / f64::from(part.of), poisson };
-    // A header commits to a payment an epoch after it at the latest, the payee's shard takes it two later.
+    // A header commits to a payment an epoch after it at the latest, the payee's shard takes it two
+    // later.
     let settle = target.epochs(4).saturating_add(Duration::from_secs(3));
-    let short = |load| Step { load, warm_up: short_warm_up, duration: options.step(), settle: None, drain: true };
+    let short = |load| Step {
+        load,
+        warm_up: short_warm_up,
+        duration: options.step(),
+        settle: None,
+        drain: true,
+    };
     let long = |load| Step { load, warm_up, duration, settle: Some(settle), drain: true };
     let probe = |session: &mut Session<'_>, step: &Step, rate: f64, name: &str| {
         let measured = session.run(step, &format!("{name}: {rate:.0}/s"))?;
@@ -255,8 +295,10 @@ fn drive(options: &Options, dir: &Path, target: &Target, session: &mut Session<'
     };
 
     if options.costs || options.capacity {
-        let lone = session.run(&short(Load::Batches { size: 1 }), "measuring batches of one payment")?;
-        let full = session.run(&long(Load::Batches { size: FULL_BATCH.into() }), "measuring full batches")?;
+        let lone =
+            session.run(&short(Load::Batches { size: 1 }), "measuring batches of one payment")?;
+        let full = session
+            .run(&long(Load::Batches { size: FULL_BATCH.into() }), "measuring full batches")?;
         report.costs = costs(&lone, &full);
         rate = (full.certified_per_second() / 2.0).round().max(100.0);
         if options.costs {
@@ -268,14 +310,25 @@ fn drive(options: &Options, dir: &Path, target: &Target, session: &mut Session<'
         report.sweep.push(probe(session, &short(open(*point)), *point, "sweep")?.0);
     }
     // The run's own figures are those at the highest rate that was held.
-    rate = report.sweep.iter().filter(|point| point.held).map(|point| point.rate).reduce(f64::max).unwrap_or(rate);
+    rate = report
+        .sweep
+        .iter()
+        .filter(|point| point.held)
+        .map(|point| point.rate)
+        .reduce(f64::max)
+        .unwrap_or(rate);
     let mut confirmed = None;
     if options.find_max || options.capacity {
-        let (name, within) =
-            (format!("looking for a p99 of {} ms", options.p99_bound), if options.short { 1.2 } else { 1.06 });
+        let (name, within) = (
+            format!("looking for a p99 of {} ms", options.p99_bound),
+            if options.short { 1.2 } else { 1.06 },
+        );
         let measure = |rate| Ok(probe(session, &short(open(rate)), rate, &name)?.0);
         let (found, points) = steps::find_max(rate, options.p99_bound, within, measure)?;
-        ensure!(found.is_some() || options.capacity, "no rate was held: the network certifies nothing in time");
+        ensure!(
+            found.is_some() || options.capacity,
+            "no rate was held: the network certifies nothing in time"
+        );
         (report.sweep, rate) = (points, found.unwrap_or(rate));
         // A search by short steps is optimistic, so a long step has to confirm it.
         let lower = std::iter::successors(found.filter(|_| !options.soak), |rate| Some(rate * 0.9));
@@ -293,7 +346,8 @@ fn drive(options: &Options, dir: &Path, target: &Target, session: &mut Session<'
         rate *= BELOW_MAXIMUM;
     }
     let closed = options.closed.or(options.capacity.then_some(IN_FLIGHT));
-    let load = closed.map_or(open(rate), |all| Load::Closed { in_flight: all.div_ceil(part.of.into()) });
+    let load =
+        closed.map_or(open(rate), |all| Load::Closed { in_flight: all.div_ceil(part.of.into()) });
     let measured = match confirmed.filter(|_| closed.is_none()) {
         Some(measured) => measured,
         None => session.run(&long(load), "measuring")?,
@@ -319,7 +373,8 @@ fn drive(options: &Options, dir: &Path, target: &Target, session: &mut Session<'
     Ok(())
 }
 
-/// What batches of one payment and full ones have cost. The multiple of signature checks is added once the machine is calibrated again.
+/// What batches of one payment and full ones have cost. The multiple of signature checks is added
+/// once the machine is calibrated again.
 fn costs(lone: &Measured, full: &Measured) -> Option<Costs> {
     let cpu_us = |step: &Measured| step.used.as_ref()?.replica_cpu_us(step.certified());
     let usage = &full.used.as_ref().filter(|_| full.certified() > 0)?.usage;
@@ -328,16 +383,24 @@ fn costs(lone: &Measured, full: &Measured) -> Option<Costs> {
         batch_cpu_us: cpu_us(lone).zip(cpu_us(full)).map(|(lone, payment)| lone - payment),
         payment_cpu_us: cpu_us(full),
         payment_over_signature_checks: None,
-        busiest_thread: busiest.map(|busiest| format!("`{}` of {}", busiest.thread, busiest.process)),
+        busiest_thread: busiest
+            .map(|busiest| format!("`{}` of {}", busiest.thread, busiest.process)),
         busiest_thread_us: busiest.map(|busiest| busiest.cores * 1e6 / full.certified_per_second()),
         stages: usage.stages.clone(),
     })
 }
 
 /// Runs `step` beside a hostile peer.
-fn flood(dir: &Path, session: &mut Session<'_>, step: &Step, without: f64, frames: f64) -> Result<Flood> {
+fn flood(
+    dir: &Path,
+    session: &mut Session<'_>,
+    step: &Step,
+    without: f64,
+    frames: f64,
+) -> Result<Flood> {
     let peer = HostilePeer::start(dir, frames)?;
-    let measured = session.run(step, &format!("measuring beside a hostile peer: {frames:.0} frames/s"))?;
+    let measured =
+        session.run(step, &format!("measuring beside a hostile peer: {frames:.0} frames/s"))?;
     let harm = peer.stop()?;
     let certified_per_second = measured.certified_per_second();
     let ratio = certified_per_second / without;
@@ -345,10 +408,16 @@ fn flood(dir: &Path, session: &mut Session<'_>, step: &Step, without: f64, frame
 }
 
 /// Runs `step` beside a prover, which was not there when `without` was measured.
-fn prove(prover: Prover, session: &mut Session<'_>, step: &Step, without: &Measured) -> Result<BesideProver> {
+fn prove(
+    prover: Prover,
+    session: &mut Session<'_>,
+    step: &Step,
+    without: &Measured,
+) -> Result<BesideProver> {
     let measured = session.run(step, "measuring beside a prover")?;
     let proofs = prover.stop()?;
-    let cpu = without.used.as_ref().map_or(0.0, |used| used.usage.replica_cpu_s + used.usage.other_cpu_s);
+    let cpu =
+        without.used.as_ref().map_or(0.0, |used| used.usage.replica_cpu_s + used.usage.other_cpu_s);
     Ok(BesideProver {
         p99_without_ms: without.certified_p99_ms().unwrap_or(0.0),
         p99_ms: measured.certified_p99_ms().unwrap_or(0.0),
@@ -368,21 +437,35 @@ fn overload(
 ) -> Result<Overload> {
     let load = |rate| Load::Open { rate, poisson: None };
     let duration = if options.short { OVERLOADED.1 } else { OVERLOADED.0 };
-    let step = Step { load: load(maximum * factor), warm_up: Duration::ZERO, duration, settle: None, drain: false };
+    let step = Step {
+        load: load(maximum * factor),
+        warm_up: Duration::ZERO,
+        duration,
+        settle: None,
+        drain: false,
+    };
     session.set_give_up(GIVE_UP_OVERLOADED);
     let refused_before = session.refusals();
     let over = session.run(&step, &format!("overloading: {:.0}/s offered", maximum * factor))?;
     let refused = session.refusals().saturating_sub(refused_before);
     let rate = maximum * BELOW_MAXIMUM;
-    let step = Step { load: load(rate), warm_up: Duration::ZERO, duration: RECOVERY, settle: None, drain: true };
-    // What the overload left in the generator's own queues is given up as soon as before: the network is to recover from it.
+    let step = Step {
+        load: load(rate),
+        warm_up: Duration::ZERO,
+        duration: RECOVERY,
+        settle: None,
+        drain: true,
+    };
+    // What the overload left in the generator's own queues is given up as soon as before: the
+    // network is to recover from it.
     let after = session.run(&step, &format!("recovering: {rate:.0}/s"))?;
     session.set_give_up(options.give_up());
     let shards = session.shards();
     let certified = over.certified_per_second();
     let best = report.measured.as_ref().map_or(maximum, |measured| measured.certified_per_second());
     // The last second of the load may be a part of one.
-    let whole: Vec<_> = after.figures.seconds.iter().filter(|second| second.at_s < 15).cloned().collect();
+    let whole: Vec<_> =
+        after.figures.seconds.iter().filter(|second| second.at_s < 15).cloned().collect();
     Ok(Overload {
         maximum_per_second: best,
         factor: to_f64(over.figures.sent) / over.figures.window_s() / shards / best,

@@ -1,7 +1,8 @@
 //! Writes calls and reads answers without a JSON value per payment.
 //!
-//! Calls are put together as text, since hex and digits need no escaping. Notifications of stages are the bulk of what comes back (several
-//! ids a payment), so their ids are read straight out of the text; all else goes through serde, into types that keep nothing.
+//! Calls are put together as text, since hex and digits need no escaping. Notifications of stages
+//! are the bulk of what comes back (several ids a payment), so their ids are read straight out of
+//! the text; all else goes through serde, into types that keep nothing.
 
 use serde::Deserialize;
 use smt_api::error::ErrorKind;
@@ -71,7 +72,8 @@ pub enum Stage {
 
 impl Stage {
     /// All, in order.
-    pub const ALL: [Stage; 4] = [Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited];
+    pub const ALL: [Stage; 4] =
+        [Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited];
 
     /// The node's word.
     pub fn name(self) -> &'static str {
@@ -115,7 +117,8 @@ impl Refused {
     }
 }
 
-/// A gateway's answer for one payment that it has taken: the stage, if the payment is already final. Or else its refusal.
+/// A gateway's answer for one payment that it has taken: the stage, if the payment is already
+/// final. Or else its refusal.
 pub type Taken = Result<Option<Stage>, Refused>;
 
 /// What a submission socket delivers.
@@ -191,7 +194,9 @@ pub fn answer(text: &str) -> Option<(u64, Answer)> {
     let reply: Reply = serde_json::from_str(text).ok()?;
     let id = reply.id?;
     match (reply.result, reply.error) {
-        (Some(result), None) => Some((id, Answer::Outcomes(result.outcomes.into_iter().map(Outcome::taken).collect()))),
+        (Some(result), None) => {
+            Some((id, Answer::Outcomes(result.outcomes.into_iter().map(Outcome::taken).collect())))
+        }
         (_, Some(error)) => Some((id, Answer::Refused(error.refused()))),
         (None, None) => None,
     }
@@ -210,8 +215,9 @@ pub enum Notice {
     Other,
 }
 
-/// Reads a notification. The ids are taken from between the quotes of the list after `"ids"`; whatever the order of fields, their names
-/// cannot occur inside the values here (hex, digits, words).
+/// Reads a notification. The ids are taken from between the quotes of the list after `"ids"`;
+/// whatever the order of fields, their names cannot occur inside the values here (hex, digits,
+/// words).
 pub fn notice(text: &str) -> Notice {
     let bytes = text.as_bytes();
     let word = |name: &str| {
@@ -250,7 +256,10 @@ fn id_list(list: &[u8]) -> Vec<Prefix> {
     loop {
         rest = rest.trim_ascii_start();
         let Some(text) = rest.strip_prefix(b"\"") else { return ids };
-        let (Some(id), Some((_, after))) = (Prefix::from_hex(text), text.split_at_checked(65)) else { return ids };
+        let (Some(id), Some((_, after))) = (Prefix::from_hex(text), text.split_at_checked(65))
+        else {
+            return ids;
+        };
         ids.push(id);
         rest = after.trim_ascii_start();
         rest = rest.strip_prefix(b",").unwrap_or(rest);
@@ -282,14 +291,23 @@ mod tests {
             {"error":{"code":-32005,"message":"full \"now\"","data":{"kind":"overloaded","retryable":true}}},
             {"error":{"code":-32003,"message":"","data":{"kind":"seq_used","retryable":false,"details":{"a":"b"}}}},{}]}}"#;
         let refused = |kind, retryable| Err(Refused { kind, retryable });
-        let outcomes =
-            vec![Ok(None), refused("overloaded", true), refused("seq_used", false), refused("no_outcome", true)];
+        let outcomes = vec![
+            Ok(None),
+            refused("overloaded", true),
+            refused("seq_used", false),
+            refused("no_outcome", true),
+        ];
         assert_eq!(answer(text), Some((3, Answer::Outcomes(outcomes))));
-        let text =
-            r#"{"jsonrpc":"2.0","id":4,"error":{"code":-32005,"message":"","data":{"kind":"novel","retryable":true}}}"#;
-        assert_eq!(answer(text), Some((4, Answer::Refused(Refused { kind: "unknown_kind", retryable: true }))));
+        let text = r#"{"jsonrpc":"2.0","id":4,"error":{"code":-32005,"message":"","data":{"kind":"novel","retryable":true}}}"#;
+        assert_eq!(
+            answer(text),
+            Some((4, Answer::Refused(Refused { kind: "unknown_kind", retryable: true })))
+        );
         let text = r#"{"id":5,"result":{"outcomes":[{"result":{"stage":"certified"}},{"result":{"stage":"final"}}]}}"#;
-        assert_eq!(answer(text), Some((5, Answer::Outcomes(vec![Ok(None), Ok(Some(Stage::Final))]))));
+        assert_eq!(
+            answer(text),
+            Some((5, Answer::Outcomes(vec![Ok(None), Ok(Some(Stage::Final))])))
+        );
         assert_eq!(answer("{}"), None);
         assert_eq!(answer("no json"), None);
     }
@@ -309,9 +327,13 @@ mod tests {
         );
         assert_eq!(notice(&first), want);
         assert_eq!(notice(&second), want);
-        let closed = r#"{"method":"smt_subscription","params":{"closed":"slow_reader","subscription":"1"}}"#;
+        let closed =
+            r#"{"method":"smt_subscription","params":{"closed":"slow_reader","subscription":"1"}}"#;
         assert_eq!(notice(closed), Notice::Closed("slow_reader".into()));
-        assert_eq!(notice(r#"{"jsonrpc":"2.0","id":1,"result":{"subscription":"1"}}"#), Notice::Subscribed(Ok(())));
+        assert_eq!(
+            notice(r#"{"jsonrpc":"2.0","id":1,"result":{"subscription":"1"}}"#),
+            Notice::Subscribed(Ok(()))
+        );
         assert!(matches!(notice(r#"{"id":1,"error":{"code":1}}"#), Notice::Subscribed(Err(_))));
     }
 

@@ -1,7 +1,9 @@
-//! The machine's best rates for signatures, hashes and syncs, measured in the same run, before and after the load.
+//! The machine's best rates for signatures, hashes and syncs, measured in the same run, before and
+//! after the load.
 //!
-//! Rates are per CPU-second of one thread, so that they can be set against CPU seconds of replicas; a busy neighbour changes them by cache
-//! and clock frequency alone. Syncs are in wall time, since waiting is what they cost.
+//! Rates are per CPU-second of one thread, so that they can be set against CPU seconds of replicas;
+//! a busy neighbour changes them by cache and clock frequency alone. Syncs are in wall time, since
+//! waiting is what they cost.
 
 use crate::result::{Calibration, Primitives};
 use anyhow::{Context, Result, ensure};
@@ -22,7 +24,8 @@ const ROUNDS_MIN: usize = 5;
 const SYNCS: usize = 256;
 const APPEND: [u8; 4096] = [0x5a; 4096];
 
-/// Measures, syncing in `directory`, which should be where the replicas' state lies. Cost: about 1.3 s of CPU and 256 syncs.
+/// Measures, syncing in `directory`, which should be where the replicas' state lies. Cost: about
+/// 1.3 s of CPU and 256 syncs.
 ///
 /// # Errors
 /// If nothing can be written and synced in `directory`.
@@ -37,8 +40,8 @@ pub fn primitives(directory: &Path) -> Result<Primitives> {
 }
 
 impl Calibration {
-    /// CPU time of one signature check, in microseconds. The faster calibration counts, so that a neighbour who was busy during one of them
-    /// cannot flatter a ratio.
+    /// CPU time of one signature check, in microseconds. The faster calibration counts, so that a
+    /// neighbour who was busy during one of them cannot flatter a ratio.
     #[must_use]
     pub fn signature_us(&self) -> f64 {
         let rate = |primitives: &Primitives| primitives.ed25519_batch_per_cpu_second;
@@ -53,7 +56,8 @@ fn signatures() -> Result<f64> {
     Ok(BATCH as f64 / time.as_secs_f64())
 }
 
-/// Signatures by as many keys: a batch check joins the terms of equal keys, which payments of different payers do not allow.
+/// Signatures by as many keys: a batch check joins the terms of equal keys, which payments of
+/// different payers do not allow.
 fn signed() -> Vec<(PublicKey, Digest, Signature)> {
     let item = |i: usize| {
         let digest = blake3::hash(&i.to_le_bytes());
@@ -67,11 +71,15 @@ fn signed() -> Vec<(PublicKey, Digest, Signature)> {
 fn blake3() -> Result<f64> {
     const HASHES: u32 = 32;
     let bytes = vec![0x5a_u8; 1 << 20];
-    let hash = || (0..HASHES).fold(true, |_, _| *blake3::hash(std::hint::black_box(&bytes)).as_bytes() != [0; 32]);
+    let hash = || {
+        (0..HASHES)
+            .fold(true, |_, _| *blake3::hash(std::hint::black_box(&bytes)).as_bytes() != [0; 32])
+    };
     Ok(f64::from(HASHES) * bytes.len() as f64 / median_cpu(hash)?.as_secs_f64() / 1e9)
 }
 
-/// CPU time of `work` for this thread: the median over half a second of it. `work` says whether it came out right.
+/// CPU time of `work` for this thread: the median over half a second of it. `work` says whether it
+/// came out right.
 fn median_cpu(work: impl Fn() -> bool) -> Result<Duration> {
     ensure!(work(), "a primitive of the calibration gives a wrong result");
     let (mut rounds, mut all) = (Vec::new(), Duration::ZERO);
@@ -83,17 +91,24 @@ fn median_cpu(work: impl Fn() -> bool) -> Result<Duration> {
         all = all.saturating_add(spent);
     }
     rounds.sort_unstable();
-    rounds.get(rounds.len() / 2).copied().filter(|time| !time.is_zero()).context("the clock of CPU time stands still")
+    rounds
+        .get(rounds.len() / 2)
+        .copied()
+        .filter(|time| !time.is_zero())
+        .context("the clock of CPU time stands still")
 }
 
 /// CPU time of this thread so far.
 pub(super) fn cpu() -> Result<Duration> {
-    // The scheduler brings its count up to date when a thread gives way; else it may be a tick (1 to 10 ms) behind.
+    // The scheduler brings its count up to date when a thread gives way; else it may be a tick (1
+    // to 10 ms) behind.
     std::thread::yield_now();
-    let count =
-        std::fs::read_to_string("/proc/thread-self/schedstat").context("this kernel keeps no CPU time of threads")?;
+    let count = std::fs::read_to_string("/proc/thread-self/schedstat")
+        .context("this kernel keeps no CPU time of threads")?;
     let nanoseconds = count.split_whitespace().next().and_then(|count| count.parse().ok());
-    Ok(Duration::from_nanos(nanoseconds.context("the kernel's count of CPU time has another form")?))
+    Ok(Duration::from_nanos(
+        nanoseconds.context("the kernel's count of CPU time has another form")?,
+    ))
 }
 
 /// Median and 99th percentile of `fdatasync` after an append of 4 KiB, in milliseconds.
@@ -138,7 +153,8 @@ mod tests {
     #[ignore = "asserts a time: scripts/test release"]
     fn timed_the_measured_speeds_are_plausible() {
         let primitives = primitives(tempfile::tempdir().unwrap().path()).unwrap();
-        // Bounds of plausibility: a signature takes between 1 µs and 10 ms, a byte between 0.01 ns and 1 µs.
+        // Bounds of plausibility: a signature takes between 1 µs and 10 ms, a byte between 0.01 ns
+        // and 1 µs.
         assert!((100.0..1e6).contains(&primitives.ed25519_batch_per_cpu_second), "{primitives:?}");
         assert!((0.001..100.0).contains(&primitives.blake3_gb_per_second), "{primitives:?}");
     }
@@ -146,7 +162,10 @@ mod tests {
     #[test]
     fn the_faster_calibration_counts() {
         let of = |rate| Primitives { ed25519_batch_per_cpu_second: rate, ..Primitives::default() };
-        assert_eq!(Calibration { before: of(40_000.0), after: Some(of(50_000.0)) }.signature_us(), 20.0);
+        assert_eq!(
+            Calibration { before: of(40_000.0), after: Some(of(50_000.0)) }.signature_us(),
+            20.0
+        );
         assert_eq!(Calibration { before: of(40_000.0), after: None }.signature_us(), 25.0);
     }
 }

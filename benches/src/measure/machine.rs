@@ -15,7 +15,9 @@ const EXTENSIONS: [&str; 4] = ["avx2", "avx512f", "avx512ifma", "avx512vl"];
 /// If the kernel does not tell, or `directory` is missing.
 pub fn describe(directory: &Path) -> Result<Machine> {
     let cpuinfo = read("/proc/cpuinfo")?;
-    let line = |name| cpuinfo.lines().find_map(|line| Some(line.strip_prefix(name)?.split_once(':')?.1.trim()));
+    let line = |name| {
+        cpuinfo.lines().find_map(|line| Some(line.strip_prefix(name)?.split_once(':')?.1.trim()))
+    };
     let flags: Vec<&str> = line("flags").unwrap_or_default().split_whitespace().collect();
     let found: Vec<&str> = EXTENSIONS.into_iter().filter(|name| flags.contains(name)).collect();
     let cores = std::thread::available_parallelism()?.get();
@@ -23,7 +25,8 @@ pub fn describe(directory: &Path) -> Result<Machine> {
         cpu: line("model name").unwrap_or("unknown CPU").to_owned(),
         cores: u32::try_from(cores).unwrap_or(u32::MAX),
         kernel: read("/proc/sys/kernel/osrelease")?.trim().to_owned(),
-        memory_bytes: size_bytes(&read("/proc/meminfo")?, "MemTotal:").context("no MemTotal in /proc/meminfo")?,
+        memory_bytes: size_bytes(&read("/proc/meminfo")?, "MemTotal:")
+            .context("no MemTotal in /proc/meminfo")?,
         file_system: file_system(directory)?,
         simd: format!("processor has {}", list(&found)),
     })
@@ -46,7 +49,8 @@ fn mounted(mounts: &str, device: u64) -> Option<&str> {
     let major = (device >> 8 & 0xfff) | (device >> 32 & 0xffff_f000);
     let minor = (device & 0xff) | (device >> 12 & 0xffff_ff00);
     let device = format!("{major}:{minor}");
-    let mount = mounts.lines().find(|line| line.split_whitespace().nth(2) == Some(device.as_str()))?;
+    let mount =
+        mounts.lines().find(|line| line.split_whitespace().nth(2) == Some(device.as_str()))?;
     mount.split_once(" - ")?.1.split_whitespace().next()
 }
 
@@ -68,7 +72,8 @@ mod tests {
 
     #[test]
     fn a_mount_is_found_by_its_device() {
-        let mounts = "21 1 254:0 / / rw - ext4 /dev/vda rw\n22 21 0:20 / /proc rw shared:5 - proc proc rw\n";
+        let mounts =
+            "21 1 254:0 / / rw - ext4 /dev/vda rw\n22 21 0:20 / /proc rw shared:5 - proc proc rw\n";
         assert_eq!(mounted(mounts, 254 << 8), Some("ext4"));
         assert_eq!(mounted(mounts, 20), Some("proc"));
         assert_eq!(mounted(mounts, 21), None);

@@ -1,12 +1,14 @@
 //! One process as the kernel accounts for it.
 //!
-//! **CPU time.** `/proc/PID/stat` counts the whole process, threads that have ended included, and since the kernel scales user
-//! and kernel time to the scheduler's own nanosecond count their sum is right to a tick or two (10 ms) however short the threads' turns
-//! were. `/proc/PID/task/TID/schedstat` counts one living thread in nanoseconds. A thread's part that no reading saw, because
-//! it ended in between, is the difference of the two and shows as [`ENDED`](super::recorder::ENDED). Kernels without `schedstat` leave ticks for threads too.
+//! **CPU time.** `/proc/PID/stat` counts the whole process, threads that have ended included, and
+//! since the kernel scales user and kernel time to the scheduler's own nanosecond count their sum
+//! is right to a tick or two (10 ms) however short the threads' turns were.
+//! `/proc/PID/task/TID/schedstat` counts one living thread in nanoseconds. A thread's part that no
+//! reading saw, because it ended in between, is the difference of the two and shows as
+//! [`ENDED`](super::recorder::ENDED). Kernels without `schedstat` leave ticks for threads too.
 //!
-//! **Written bytes** are those of `/proc/PID/io`: pages that the process made dirty in the page cache and bytes past it. The file system's
-//! own journal is not among them.
+//! **Written bytes** are those of `/proc/PID/io`: pages that the process made dirty in the page
+//! cache and bytes past it. The file system's own journal is not among them.
 
 use procfs_core::process::{Io, Schedstat, Stat};
 use procfs_core::{ExplicitSystemInfo, FromRead, FromReadSI, KernelStats};
@@ -31,7 +33,8 @@ pub struct Reading {
     pub resident: u64,
     /// Most resident memory so far in bytes.
     pub resident_max: u64,
-    /// Bytes sent towards storage; `None` where the kernel does not tell (no task accounting, or another user's process).
+    /// Bytes sent towards storage; `None` where the kernel does not tell (no task accounting, or
+    /// another user's process).
     pub written: Option<u64>,
 }
 
@@ -59,7 +62,8 @@ impl Reading {
     /// # Errors
     /// Of kind `NotFound` if there is no such process (any more).
     pub fn of(pid: u32) -> io::Result<Reading> {
-        // Threads first: what they have by then is surely in the process's count, which is read after them.
+        // Threads first: what they have by then is surely in the process's count, which is read
+        // after them.
         let threads = threads(pid)?;
         let stat: Stat = read(format!("/proc/{pid}/stat"))?;
         let status = std::fs::read_to_string(format!("/proc/{pid}/status"))?;
@@ -73,14 +77,17 @@ impl Reading {
         })
     }
 
-    /// CPU time between `earlier` and this reading: exact, or right to a few ticks if a thread has ended in between.
+    /// CPU time between `earlier` and this reading: exact, or right to a few ticks if a thread has
+    /// ended in between.
     #[must_use]
     pub fn cpu_since(&self, earlier: &Reading) -> Duration {
-        let at_least = self.cpu.saturating_sub(earlier.cpu).saturating_sub(tick().saturating_mul(2));
+        let at_least =
+            self.cpu.saturating_sub(earlier.cpu).saturating_sub(tick().saturating_mul(2));
         at_least.max(self.threads_since(earlier).values().sum())
     }
 
-    /// CPU time by thread name between `earlier` and this reading, of the threads that live at its moment.
+    /// CPU time by thread name between `earlier` and this reading, of the threads that live at its
+    /// moment.
     #[must_use]
     pub fn threads_since(&self, earlier: &Reading) -> BTreeMap<String, Duration> {
         let mut by_name: BTreeMap<String, Duration> = BTreeMap::new();
@@ -100,8 +107,8 @@ impl Reading {
     }
 }
 
-/// Processor time that neighbours of this machine took while something here wanted to run, since boot, all cores; `None` where the kernel does
-/// not tell. A machine of its own has none.
+/// Processor time that neighbours of this machine took while something here wanted to run, since
+/// boot, all cores; `None` where the kernel does not tell. A machine of its own has none.
 #[must_use]
 pub fn stolen() -> Option<Duration> {
     kernel_stats()?.total.steal_duration()
@@ -128,7 +135,9 @@ fn kernel_stats() -> Option<KernelStats> {
 
 /// Length of a tick of `/proc/PID/stat`.
 pub(super) fn tick() -> Duration {
-    Duration::from_nanos(1_000_000_000_u64.checked_div(clock_ticks_per_second()).unwrap_or(10_000_000))
+    Duration::from_nanos(
+        1_000_000_000_u64.checked_div(clock_ticks_per_second()).unwrap_or(10_000_000),
+    )
 }
 
 /// User and kernel time of a process or a thread.
@@ -143,7 +152,8 @@ fn threads(pid: u32) -> io::Result<BTreeMap<ThreadKey, ThreadReading>> {
         // A thread that ends while it is read is not there.
         let Ok(stat) = read::<Stat>(path.join("stat")) else { continue };
         let exact = read::<Schedstat>(path.join("schedstat"));
-        let cpu = exact.map_or_else(|_| cpu(&stat), |exact| Duration::from_nanos(exact.sum_exec_runtime));
+        let cpu =
+            exact.map_or_else(|_| cpu(&stat), |exact| Duration::from_nanos(exact.sum_exec_runtime));
         threads.insert(
             ThreadKey { id: stat.pid.cast_unsigned(), start: stat.starttime },
             ThreadReading { name: stat.comm, cpu },

@@ -1,8 +1,9 @@
 //! Reads the processes of a run once a second, and whenever the run asks for it.
 //!
-//! Between two [`Snapshot`]s lies a window; [`Snapshot::usage_since`] says what each process used in it. Reading once a second
-//! costs the machine about 30 µs a thread and keeps time under the name of threads that end within the window; what they did after their last
-//! reading shows as [`ENDED`].
+//! Between two [`Snapshot`]s lies a window; [`Snapshot::usage_since`] says what each process used
+//! in it. Reading once a second costs the machine about 30 µs a thread and keeps time under the
+//! name of threads that end within the window; what they did after their last reading shows as
+//! [`ENDED`].
 
 use super::procfs::{Reading, idle, stolen, tick};
 use super::stages;
@@ -83,13 +84,15 @@ pub struct Usage {
     pub stages: Vec<StageCpu>,
     /// The busiest single thread of each process.
     pub busiest: Vec<BusyThread>,
-    /// The share of the time in which the machine's cores were busy, or those that these processes may use.
+    /// The share of the time in which the machine's cores were busy, or those that these processes
+    /// may use.
     pub machine_busy: f64,
     /// CPU seconds of all replicas.
     pub replica_cpu_s: f64,
     /// CPU seconds of all other processes.
     pub other_cpu_s: f64,
-    /// Bytes that the replicas handed to the file system, all together; `None` if the kernel keeps it to itself for one of them.
+    /// Bytes that the replicas handed to the file system, all together; `None` if the kernel keeps
+    /// it to itself for one of them.
     pub replica_bytes_written: Option<u64>,
 }
 
@@ -109,8 +112,9 @@ impl Recorder {
         let state = Arc::new(Mutex::new(state));
         let (stop, stopped) = channel();
         let shared = Arc::clone(&state);
-        let thread =
-            std::thread::Builder::new().name("recorder".into()).spawn(move || every_period(&shared, &stopped))?;
+        let thread = std::thread::Builder::new()
+            .name("recorder".into())
+            .spawn(move || every_period(&shared, &stopped))?;
         Ok(Recorder { state, thread: Some((stop, thread)) })
     }
 
@@ -119,17 +123,21 @@ impl Recorder {
     pub fn snapshot(&self) -> Snapshot {
         let mut state = lock(&self.state);
         let at = state.read();
-        let copy = |account: &Account| (account.watched.clone(), account.last.clone(), account.threads.clone());
+        let copy = |account: &Account| {
+            (account.watched.clone(), account.last.clone(), account.threads.clone())
+        };
         Snapshot { at, idle: idle(), processes: state.processes.iter().map(copy).collect() }
     }
 
-    /// Puts the replicas' CPU and memory, and what neighbours took, into `seconds`, whose `at_s` count from `origin`.
+    /// Puts the replicas' CPU and memory, and what neighbours took, into `seconds`, whose `at_s`
+    /// count from `origin`.
     pub fn fill(&self, seconds: &mut [Second], origin: Instant) {
         let state = lock(&self.state);
         let mut series = state.series.as_slice();
         for second in seconds {
             // The last moment at or before the second's start, and the first at or after its end.
-            let start = series.partition_point(|moment| since(origin, moment.at) <= second.at_s as f64);
+            let start =
+                series.partition_point(|moment| since(origin, moment.at) <= second.at_s as f64);
             series = series.get(start.saturating_sub(1)..).unwrap_or_default();
             let end = second.at_s.saturating_add(1) as f64;
             let to = series.iter().find(|moment| since(origin, moment.at) >= end).or(series.last());
@@ -139,7 +147,8 @@ impl Recorder {
                 second.replica_cores = Some(to.cpu.saturating_sub(from.cpu).as_secs_f64() / wall);
                 second.replica_rss_bytes = Some(to.resident);
                 let stolen = to.stolen.zip(from.stolen);
-                second.stolen_cores = stolen.map(|(to, from)| to.saturating_sub(from).as_secs_f64() / wall);
+                second.stolen_cores =
+                    stolen.map(|(to, from)| to.saturating_sub(from).as_secs_f64() / wall);
             }
         }
     }
@@ -163,7 +172,8 @@ impl Drop for Recorder {
 fn every_period(state: &Mutex<State>, stopped: &Receiver<()>) {
     let mut next = Instant::now();
     loop {
-        // On a schedule, so that readings do not drift against the run's seconds; one that comes late is not made up for.
+        // On a schedule, so that readings do not drift against the run's seconds; one that comes
+        // late is not made up for.
         next = next.checked_add(PERIOD).map_or(next, |next| next.max(Instant::now()));
         match stopped.recv_timeout(next.saturating_duration_since(Instant::now())) {
             Err(RecvTimeoutError::Timeout) => drop(lock(state).read()),
@@ -184,7 +194,8 @@ impl State {
         let replicas = || self.processes.iter().filter(|account| account.watched.replica);
         let moment = Moment {
             at,
-            cpu: replicas().fold(Duration::ZERO, |sum, account| sum.saturating_add(account.last.cpu)),
+            cpu: replicas()
+                .fold(Duration::ZERO, |sum, account| sum.saturating_add(account.last.cpu)),
             resident: replicas().fold(0, |sum, account| sum.saturating_add(account.last.resident)),
             stolen: stolen(),
         };
@@ -207,10 +218,15 @@ impl Snapshot {
         let wall = self.at.saturating_duration_since(earlier.at).as_secs_f64().max(1e-9);
         let mut usage = Usage { replica_bytes_written: Some(0), ..Usage::default() };
         let mut stages: BTreeMap<String, Duration> = BTreeMap::new();
-        for ((watched, after, threads), (_, before, threads_before)) in self.processes.iter().zip(&earlier.processes) {
+        for ((watched, after, threads), (_, before, threads_before)) in
+            self.processes.iter().zip(&earlier.processes)
+        {
             let cpu = after.cpu.saturating_sub(before.cpu);
             let threads = difference(threads, threads_before, cpu);
-            let written = after.written.zip(before.written).map(|(after, before)| after.saturating_sub(before));
+            let written = after
+                .written
+                .zip(before.written)
+                .map(|(after, before)| after.saturating_sub(before));
             if watched.replica {
                 usage.replica_cpu_s += cpu.as_secs_f64();
                 usage.replica_bytes_written =
@@ -219,7 +235,8 @@ impl Snapshot {
             } else {
                 usage.other_cpu_s += cpu.as_secs_f64();
             }
-            if let Some((thread, cpu)) = after.each_thread_since(before).max_by_key(|(_, cpu)| *cpu) {
+            if let Some((thread, cpu)) = after.each_thread_since(before).max_by_key(|(_, cpu)| *cpu)
+            {
                 let (process, cores) = (watched.name.clone(), cpu.as_secs_f64() / wall);
                 usage.busiest.push(BusyThread { process, thread: thread.to_owned(), cores });
             }
@@ -235,13 +252,18 @@ impl Snapshot {
         }
         usage.stages = shares(&stages);
         let cores = std::thread::available_parallelism().map_or(1, usize::from) as f64;
-        let idle = self.idle.zip(earlier.idle).map_or(wall, |(now, then)| now.saturating_sub(then).as_secs_f64());
-        usage.machine_busy = (((usage.replica_cpu_s + usage.other_cpu_s) / cores).max(wall - idle) / wall).min(1.0);
+        let idle = self
+            .idle
+            .zip(earlier.idle)
+            .map_or(wall, |(now, then)| now.saturating_sub(then).as_secs_f64());
+        usage.machine_busy =
+            (((usage.replica_cpu_s + usage.other_cpu_s) / cores).max(wall - idle) / wall).min(1.0);
         usage
     }
 }
 
-/// By thread name; what the process spent beyond its named threads is [`ENDED`] from two ticks on, rounding below.
+/// By thread name; what the process spent beyond its named threads is [`ENDED`] from two ticks on,
+/// rounding below.
 fn difference(
     after: &BTreeMap<String, Duration>,
     before: &BTreeMap<String, Duration>,
@@ -261,7 +283,8 @@ fn difference(
 /// The busiest names first, the others as one.
 fn busiest(threads: BTreeMap<String, Duration>) -> Vec<ThreadCpu> {
     let used = threads.into_iter().filter(|(_, cpu)| !cpu.is_zero());
-    let mut threads: Vec<ThreadCpu> = used.map(|(name, cpu)| ThreadCpu { name, cpu_s: cpu.as_secs_f64() }).collect();
+    let mut threads: Vec<ThreadCpu> =
+        used.map(|(name, cpu)| ThreadCpu { name, cpu_s: cpu.as_secs_f64() }).collect();
     threads.sort_by(|a, b| b.cpu_s.total_cmp(&a.cpu_s));
     if threads.len() > NAMES_MAX {
         let rest = threads.split_off(NAMES_MAX);
@@ -278,7 +301,8 @@ fn shares(stages: &BTreeMap<String, Duration>) -> Vec<StageCpu> {
         let cpu_s = cpu.as_secs_f64();
         StageCpu { name: name.clone(), cpu_s, share: share(cpu_s) }
     };
-    let mut stages: Vec<StageCpu> = stages.iter().filter(|(_, cpu)| !cpu.is_zero()).map(stage).collect();
+    let mut stages: Vec<StageCpu> =
+        stages.iter().filter(|(_, cpu)| !cpu.is_zero()).map(stage).collect();
     stages.sort_by(|a, b| b.cpu_s.total_cmp(&a.cpu_s));
     stages
 }
@@ -331,7 +355,8 @@ mod tests {
         assert!(usage.replica_cpu_s > 0.05, "{usage:?}");
         assert_eq!(usage.replica_cpu_s, process.cpu_s);
         assert_eq!(usage.other_cpu_s, 0.0);
-        // Tests beside this one end threads too; all time of the process is under some name, to ticks.
+        // Tests beside this one end threads too; all time of the process is under some name, to
+        // ticks.
         let named: f64 = process.threads.iter().map(|thread| thread.cpu_s).sum();
         assert!(named > process.cpu_s - 0.03, "{usage:?}");
         let shares: f64 = usage.stages.iter().map(|stage| stage.share).sum();
@@ -342,7 +367,8 @@ mod tests {
     #[test]
     fn seconds_get_cores_and_memory() {
         let recorder = Recorder::start(vec![watch(true)]).unwrap();
-        // After the first reading, however long that takes: a second gets figures only if a reading precedes it.
+        // After the first reading, however long that takes: a second gets figures only if a reading
+        // precedes it.
         let origin = Instant::now();
         burn(Duration::from_millis(1100));
         drop(recorder.snapshot());
@@ -369,7 +395,10 @@ mod tests {
         let usage = recorder.snapshot().usage_since(&start);
         assert_eq!(usage.replica_cpu_s, 0.0);
         assert_eq!(usage.processes.len(), 2);
-        assert!(Recorder::start(vec![Watched { name: "none".into(), pid: u32::MAX, replica: true }]).is_err());
+        assert!(
+            Recorder::start(vec![Watched { name: "none".into(), pid: u32::MAX, replica: true }])
+                .is_err()
+        );
     }
 
     #[test]

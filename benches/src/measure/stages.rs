@@ -1,10 +1,11 @@
-//! Maps threads to stages of a replica by the beginning of their names. The kernel keeps 15 bytes of a name.
+//! Maps threads to stages of a replica by the beginning of their names. The kernel keeps 15 bytes
+//! of a name.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Heads of thread names and their stage, first match first. A name that is not here is its own stage: it shows rather than hides
-/// in a rest.
+/// Heads of thread names and their stage, first match first. A name that is not here is its own
+/// stage: it shows rather than hides in a rest.
 const STAGES: [(&str, &str); 15] = [
     ("core", "core"),
     ("verif", "verify"),
@@ -47,7 +48,8 @@ mod tests {
     #[test]
     fn names_fall_into_stages_and_strangers_show() {
         let names = ["core 0/2", "core 0/1", "tokio-runtime-w", "verify 3", "rocksdb:low", "odd"];
-        let threads = names.iter().map(|name| ((*name).to_owned(), Duration::from_millis(3))).collect();
+        let threads =
+            names.iter().map(|name| ((*name).to_owned(), Duration::from_millis(3))).collect();
         let stages = by_stage(&threads);
         assert_eq!(stages["core"], Duration::from_millis(6));
         assert_eq!(stages["runtime (peers' sockets)"], Duration::from_millis(3));

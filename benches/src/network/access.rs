@@ -21,15 +21,16 @@ pub struct Access {
     /// Use the running network that the wallet knows by this name (see `smt-node network list`).
     #[arg(long, value_name = "NAME")]
     pub network: Option<NetworkName>,
-    /// Use the running network with these endpoints: at least two replicas of each shard, and best all. With --network, they replace the
-    /// wallet's endpoints.
+    /// Use the running network with these endpoints: at least two replicas of each shard, and best
+    /// all. With --network, they replace the wallet's endpoints.
     #[arg(long, value_name = "URL,…", value_delimiter = ',', value_parser = url)]
     pub endpoints: Vec<String>,
     /// Genesis file of that network [default: requested from the first endpoint]
     #[serde(skip)]
     #[arg(long, value_name = "FILE", requires = "endpoints", conflicts_with = "network")]
     pub genesis: Option<PathBuf>,
-    /// The key of the wallet that funds the load's accounts. Without a key, the accounts are those of a development genesis.
+    /// The key of the wallet that funds the load's accounts. Without a key, the accounts are those
+    /// of a development genesis.
     #[serde(skip)]
     #[arg(long, value_name = "NAME", requires = "running", conflicts_with = "key_file")]
     pub from: Option<KeyName>,
@@ -58,15 +59,22 @@ impl Access {
     /// # Errors
     /// The wallet does not know it, no replica answers, or one belongs to another network.
     pub fn target(&self) -> Result<Target> {
-        let Some(name) = &self.network else { return Target::at(&self.endpoints, self.genesis.as_deref()) };
+        let Some(name) = &self.network else {
+            return Target::at(&self.endpoints, self.genesis.as_deref());
+        };
         let dir = self.wallet()?;
         let named = Names::read(&dir)?.get(name)?.cloned();
-        let named = named.context("the wallet keeps no endpoints for `local`; list its replicas with --endpoints")?;
+        let named = named.context(
+            "the wallet keeps no endpoints for `local`; list its replicas with --endpoints",
+        )?;
         let genesis = Network::by_hash(&dir, named.genesis_hash)?.dir().join("genesis");
         let urls = if self.endpoints.is_empty() { &named.endpoints } else { &self.endpoints };
         let target = Target::at(urls, Some(&genesis))?;
         let (pinned, found) = (named.genesis_hash, target.hash);
-        ensure!(found == pinned, "network {name} has genesis {pinned}, but these endpoints have genesis {found}");
+        ensure!(
+            found == pinned,
+            "network {name} has genesis {pinned}, but these endpoints have genesis {found}"
+        );
         Ok(target)
     }
 

@@ -1,7 +1,9 @@
-//! A hostile peer beside a network: `smt-bench flood`, in a process of its own, which `tps --flood` starts and stops.
+//! A hostile peer beside a network: `smt-bench flood`, in a process of its own, which `tps --flood`
+//! starts and stops.
 //!
-//! It connects as anybody with the genesis file can, without a committee's keys, and tries on every replica all that `smt_hostile::ATTACKS` has for
-//! sockets and the multiplexer. What members may do beyond that is tried against a swarm alone (`gossip/tests/hostile.rs`).
+//! It connects as anybody with the genesis file can, without a committee's keys, and tries on every
+//! replica all that `smt_hostile::ATTACKS` has for sockets and the multiplexer. What members may do
+//! beyond that is tried against a swarm alone (`gossip/tests/hostile.rs`).
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -26,10 +28,12 @@ use crate::interrupt::interrupted;
 /// How long one attack on one replica goes on.
 const TURN: Duration = Duration::from_millis(300);
 
-/// Floods every replica of a network, until it is stopped; then prints what it has sent and how the replicas reacted.
+/// Floods every replica of a network, until it is stopped; then prints what it has sent and how the
+/// replicas reacted.
 #[derive(Clone, Debug, Args)]
 pub struct Options {
-    /// Directory with the network's `genesis.bin` and `network.toml`, as `smt-node genesis` makes it.
+    /// Directory with the network's `genesis.bin` and `network.toml`, as `smt-node genesis` makes
+    /// it.
     #[arg(value_name = "DIR")]
     network: PathBuf,
     /// Frames a second, all replicas together; large ones count for several.
@@ -53,16 +57,31 @@ pub fn run(options: &Options) -> Result<Tally> {
     let hostile = Hostile {
         keypair: keypair_from_seed(&mut [66; 32]).context("making an identity")?,
         network: tag(id, hash),
-        admission: Arc::new(Authenticator::new(nobody, signer, hash, Arc::new(network), Arc::new(PeerBook::default()))),
+        admission: Arc::new(Authenticator::new(
+            nobody,
+            signer,
+            hash,
+            Arc::new(network),
+            Arc::new(PeerBook::default()),
+        )),
         material: Material::default(),
     };
     let victims: Vec<PeerAddr> = book.places.values().map(|place| place.peer_addr()).collect();
-    let attacks: Vec<&'static Attack> = ATTACKS.iter().filter(|attack| attack.ground <= Ground::Yamux).collect();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().context("starting the runtime")?;
+    let attacks: Vec<&'static Attack> =
+        ATTACKS.iter().filter(|attack| attack.ground <= Ground::Yamux).collect();
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .context("starting the runtime")?;
     runtime.block_on(until_told(&hostile, &victims, &attacks, options.rate))
 }
 
-async fn until_told(hostile: &Hostile, victims: &[PeerAddr], attacks: &[&'static Attack], rate: f64) -> Result<Tally> {
+async fn until_told(
+    hostile: &Hostile,
+    victims: &[PeerAddr],
+    attacks: &[&'static Attack],
+    rate: f64,
+) -> Result<Tally> {
     let stop = AtomicBool::new(false);
     let told = async {
         let told = interrupted().await;
@@ -84,9 +103,14 @@ impl HostilePeer {
     /// # Errors
     /// A program that cannot be started.
     pub fn start(dir: &Path, rate: f64) -> Result<HostilePeer> {
-        let mut command = Command::new(std::env::current_exe().context("looking for this program")?);
+        let mut command =
+            Command::new(std::env::current_exe().context("looking for this program")?);
         command.arg("flood").arg(dir.join("net")).args(["--rate", &rate.to_string()]);
-        Ok(HostilePeer(Process::spawn("the hostile peer", command, Some(&dir.join("log/hostile.log")))?))
+        Ok(HostilePeer(Process::spawn(
+            "the hostile peer",
+            command,
+            Some(&dir.join("log/hostile.log")),
+        )?))
     }
 
     /// Stops it.

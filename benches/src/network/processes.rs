@@ -1,5 +1,5 @@
-//! A network that the harness starts itself, in a directory of its own: all replicas in one process, or one process each, on loopback or in
-//! network namespaces.
+//! A network that the harness starts itself, in a directory of its own: all replicas in one
+//! process, or one process each, on loopback or in network namespaces.
 //!
 //! The processes end with the value: SIGTERM first, SIGKILL for what has not ended in time.
 
@@ -21,7 +21,8 @@ use smt_types::{Canonical, Genesis, NetworkId, ShardAddress};
 use super::namespaces::{self, Links};
 use crate::result::Mode;
 
-/// Longest wait for a replica to be ready: it reads the genesis and builds a tree of all accounts first.
+/// Longest wait for a replica to be ready: it reads the genesis and builds a tree of all accounts
+/// first.
 const READY: Duration = Duration::from_secs(120);
 
 /// What network to make.
@@ -29,7 +30,8 @@ const READY: Duration = Duration::from_secs(120);
 pub struct Spec {
     /// The `smt-node` program.
     pub node: PathBuf,
-    /// Seed of keys and accounts, numbers of shards, replicas and load accounts, length of an epoch, limits.
+    /// Seed of keys and accounts, numbers of shards, replicas and load accounts, length of an
+    /// epoch, limits.
     pub shape: Shape,
     /// Where replicas run.
     pub layout: Layout,
@@ -59,7 +61,8 @@ impl Layout {
     }
 }
 
-/// Turns the command line of a process into the one that is run. A wrapper must keep the process id, as `env` does.
+/// Turns the command line of a process into the one that is run. A wrapper must keep the process
+/// id, as `env` does.
 pub type Wrap<'a> = &'a dyn Fn(Vec<OsString>) -> Vec<OsString>;
 
 /// A replica that the harness has started.
@@ -102,29 +105,44 @@ impl Processes {
     /// # Errors
     /// What `smt-node` or `benches/shaper` say, a replica that ends or is not ready in time.
     pub fn start(spec: &Spec, dir: &Path, wrap: Wrap<'_>) -> Result<Processes> {
-        Processes::start_shards(spec, &Vec::from_iter(ShardAddress::all(spec.shape.level())), dir, wrap)
+        Processes::start_shards(
+            spec,
+            &Vec::from_iter(ShardAddress::all(spec.shape.level())),
+            dir,
+            wrap,
+        )
     }
 
     /// The same with the replicas of some shards, for a layout with a process for each.
-    pub(crate) fn start_shards(spec: &Spec, shards: &[ShardAddress], dir: &Path, wrap: Wrap<'_>) -> Result<Processes> {
+    pub(crate) fn start_shards(
+        spec: &Spec,
+        shards: &[ShardAddress],
+        dir: &Path,
+        wrap: Wrap<'_>,
+    ) -> Result<Processes> {
         fs::create_dir_all(dir.join("log")).context("making a directory for logs")?;
         fs::create_dir_all(dir.join("net")).context("making a directory for the genesis")?;
         let home = Home { program: spec.node.clone(), dir: dir.to_owned() };
-        let mut running = Processes { home, shaper: None, replicas: vec![], lines: vec![], endpoints: vec![] };
-        let nodes: Vec<NodeId> = spec.shape.nodes().into_iter().filter(|node| shards.contains(&node.shard)).collect();
+        let mut running =
+            Processes { home, shaper: None, replicas: vec![], lines: vec![], endpoints: vec![] };
+        let nodes: Vec<NodeId> =
+            spec.shape.nodes().into_iter().filter(|node| shards.contains(&node.shard)).collect();
         let urls = match &spec.layout {
             Layout::OneProcess => running.start_one(spec, wrap)?,
             Layout::Processes => running.start_each(spec, &nodes, "127.0.0.1", wrap)?,
             Layout::Namespaces(shaper, links) => {
-                running.shaper = Some(links.start(shaper, nodes.len(), &dir.join("log/shaper.log"))?);
+                running.shaper =
+                    Some(links.start(shaper, nodes.len(), &dir.join("log/shaper.log"))?);
                 let hosts: Vec<String> = (0..nodes.len()).map(namespaces::host).collect();
                 running.start_each(spec, &nodes, &hosts.join(","), wrap)?
             }
         };
         for (NodeId { replica, .. }, url) in nodes.into_iter().zip(urls) {
             probe::wait_ready(&url, READY)?;
-            let rpc =
-                url.trim_start_matches("http://").parse().with_context(|| format!("a replica serves at {url}"))?;
+            let rpc = url
+                .trim_start_matches("http://")
+                .parse()
+                .with_context(|| format!("a replica serves at {url}"))?;
             running.endpoints.push(LocalEndpoint { replica: replica.0, rpc });
         }
         Ok(running)
@@ -132,22 +150,39 @@ impl Processes {
 
     /// `smt-node dev`. Returns the replicas' URLs.
     fn start_one(&mut self, spec: &Spec, wrap: Wrap<'_>) -> Result<Vec<String>> {
-        let mut command = self.home.command(&format!("dev --json --rpc-port 0 {}", shape_flags(spec)));
+        let mut command =
+            self.home.command(&format!("dev --json --rpc-port 0 {}", shape_flags(spec)));
         command.arg("--state").arg(self.home.path("state"));
         self.spawn("all replicas", "dev", &command, wrap)?;
         let ready: DevReady = self.replicas.last().context("no process")?.ready(READY)?;
         let genesis = Genesis { network: NetworkId(ready.network), ..spec.shape.genesis() };
         let (_, hash) = smt_genesis::network_of(&genesis).context("the network asked for")?;
         fs::write(self.genesis_file(), genesis.to_bytes()).context("writing the genesis file")?;
-        ensure!(ready.genesis == hash.to_hex(), "smt-node dev made another network than this program: build both anew");
+        ensure!(
+            ready.genesis == hash.to_hex(),
+            "smt-node dev made another network than this program: build both anew"
+        );
         Ok(ready.rpc.into_iter().map(|endpoint| endpoint.url).collect())
     }
 
-    /// `smt-node genesis`, then `smt-node run` for each replica, on `hosts`: one for all or one each. Returns their URLs.
-    fn start_each(&mut self, spec: &Spec, nodes: &[NodeId], hosts: &str, wrap: Wrap<'_>) -> Result<Vec<String>> {
-        let port =
-            ports::reserve(u16::try_from(spec.shape.nodes().len().saturating_mul(2)).context("too many replicas")?)?;
-        let flags = format!("{} {} --host {hosts} --base-port {port}", shape_flags(spec), spec.genesis_flags);
+    /// `smt-node genesis`, then `smt-node run` for each replica, on `hosts`: one for all or one
+    /// each. Returns their URLs.
+    fn start_each(
+        &mut self,
+        spec: &Spec,
+        nodes: &[NodeId],
+        hosts: &str,
+        wrap: Wrap<'_>,
+    ) -> Result<Vec<String>> {
+        let port = ports::reserve(
+            u16::try_from(spec.shape.nodes().len().saturating_mul(2))
+                .context("too many replicas")?,
+        )?;
+        let flags = format!(
+            "{} {} --host {hosts} --base-port {port}",
+            shape_flags(spec),
+            spec.genesis_flags
+        );
         output(&mut self.home.genesis(&flags))?;
         for name in nodes.iter().map(home::name) {
             output(&mut self.home.first_start(&name))?;
@@ -157,7 +192,8 @@ impl Processes {
     }
 
     fn spawn(&mut self, name: &str, log: &str, command: &Command, wrap: Wrap<'_>) -> Result<()> {
-        let words = [command.get_program()].into_iter().chain(command.get_args()).map(OsString::from);
+        let words =
+            [command.get_program()].into_iter().chain(command.get_args()).map(OsString::from);
         self.lines.push((wrap(words.collect()), self.home.path(&format!("log/{log}.log"))));
         self.replicas.push(self.launch(name, self.replicas.len())?);
         Ok(())
@@ -167,7 +203,8 @@ impl Processes {
         let (words, log) = self.lines.get(index).context("no such replica")?;
         let mut command = Command::new(words.first().context("an empty command line")?);
         command.args(words.iter().skip(1));
-        let command = if self.shaper.is_some() { namespaces::inside(index, &command) } else { command };
+        let command =
+            if self.shaper.is_some() { namespaces::inside(index, &command) } else { command };
         Process::spawn(name, command, Some(log))
     }
 
@@ -193,9 +230,12 @@ impl Processes {
             object: AddressText,
         }
         let rpc = self.endpoints.first().context("no endpoints")?.rpc;
-        let mut command = self.home.command(&format!("object publish --json --rpc http://{rpc} --wallet-dir"));
+        let mut command =
+            self.home.command(&format!("object publish --json --rpc http://{rpc} --wallet-dir"));
         let printed = output(command.arg(&self.home.dir).arg(module))?;
-        Ok(serde_json::from_str::<Published>(&printed).context("reading what smt-node object publish printed")?.object)
+        Ok(serde_json::from_str::<Published>(&printed)
+            .context("reading what smt-node object publish printed")?
+            .object)
     }
 
     /// Ends a replica at once, as a crash would.
@@ -211,7 +251,8 @@ impl Processes {
     /// # Errors
     /// It ends, or is not ready in time.
     pub fn restart(&mut self, replica: usize) -> Result<()> {
-        let process = self.launch(&self.replicas.get(replica).context("no such replica")?.name, replica)?;
+        let process =
+            self.launch(&self.replicas.get(replica).context("no such replica")?.name, replica)?;
         process.ready::<Ready>(READY)?;
         *self.replicas.get_mut(replica).context("no such replica")? = process;
         Ok(())
@@ -223,7 +264,8 @@ impl Processes {
         all.try_for_each(Process::check_running).err().map(|error| error.to_string())
     }
 
-    /// Ends all processes and waits for that; answers with what the shaper says of the packets that it carried.
+    /// Ends all processes and waits for that; answers with what the shaper says of the packets that
+    /// it carried.
     pub fn stop(&mut self) -> Option<String> {
         self.replicas.iter_mut().for_each(|process| process.signal(Signal::TERM));
         self.replicas.drain(..).for_each(|process| drop(process.stop()));
@@ -244,13 +286,21 @@ pub(crate) fn program(named: Option<&Path>) -> Result<PathBuf> {
         return Ok(named.canonicalize().unwrap_or_else(|_| named.to_owned()));
     }
     let node = std::env::current_exe().context("looking for smt-node")?.with_file_name("smt-node");
-    ensure!(node.exists(), "there is no {}: build it (cargo build --release) or give --node", node.display());
+    ensure!(
+        node.exists(),
+        "there is no {}: build it (cargo build --release) or give --node",
+        node.display()
+    );
     Ok(node)
 }
 
 /// The module of an example program, in the build directory of `node`.
 pub(crate) fn example(node: &Path, name: &str) -> Result<PathBuf> {
-    let module = node.ancestors().nth(2).context("where are the programs?")?.join(format!("programs/{name}.wasm"));
+    let module = node
+        .ancestors()
+        .nth(2)
+        .context("where are the programs?")?
+        .join(format!("programs/{name}.wasm"));
     ensure!(
         module.exists(),
         "{} is missing: start this benchmark with scripts/bench, which compiles it",
@@ -261,9 +311,11 @@ pub(crate) fn example(node: &Path, name: &str) -> Result<PathBuf> {
 
 /// What the network is made of, in flags that `smt-node genesis` and `smt-node dev` share.
 fn shape_flags(spec: &Spec) -> String {
-    let Shape { shards, replicas, seed, epoch_ms, accounts, balance, public_limits, .. } = spec.shape;
+    let Shape { shards, replicas, seed, epoch_ms, accounts, balance, public_limits, .. } =
+        spec.shape;
     let limits = if public_limits { " --public-limits" } else { "" };
     format!(
-        "--shards {shards} --replicas {replicas} --seed {seed} --epoch-ms {epoch_ms} --accounts {accounts} --balance {balance}{limits}"
+        "--shards {shards} --replicas {replicas} --seed {seed} --epoch-ms {epoch_ms} --accounts \
+         {accounts} --balance {balance}{limits}"
     )
 }

@@ -1,4 +1,5 @@
-//! A prover beside a network: `smt-node prove`, as `smt-node run --circuits` starts one, for `tps --prove`.
+//! A prover beside a network: `smt-node prove`, as `smt-node run --circuits` starts one, for
+//! `tps --prove`.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,7 +9,8 @@ use anyhow::Result;
 use serde_json::Value;
 use smt_harness::Process;
 
-/// How long it may take to read its circuit and to make the key, which takes minutes the first time.
+/// How long it may take to read its circuit and to make the key, which takes minutes the first
+/// time.
 const OPENED: Duration = Duration::from_secs(900);
 
 /// The process.
@@ -16,7 +18,8 @@ const OPENED: Duration = Duration::from_secs(900);
 pub struct Prover(Process);
 
 impl Prover {
-    /// Starts `node prove` for the network at `url`, with the circuits in `circuits`; answers once it begins to prove.
+    /// Starts `node prove` for the network at `url`, with the circuits in `circuits`; answers once
+    /// it begins to prove.
     ///
     /// # Errors
     /// A program that cannot be started; a network that this prover cannot prove.
@@ -51,7 +54,9 @@ mod tests {
     #[test]
     fn a_prover_that_cannot_work_is_told() {
         let dir = tempfile::tempdir().unwrap();
-        let error = Prover::start(Path::new("/bin/false"), "http://127.0.0.1:1", dir.path(), dir.path()).unwrap_err();
+        let error =
+            Prover::start(Path::new("/bin/false"), "http://127.0.0.1:1", dir.path(), dir.path())
+                .unwrap_err();
         assert!(error.to_string().contains("the prover ended before it was ready"), "{error}");
         assert_eq!(field(r#"{"number":3}"#, "number"), Some(3.into()));
         assert_eq!(field("noise", "number"), None);

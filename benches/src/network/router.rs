@@ -1,9 +1,11 @@
-//! The router between network namespaces: `smt-bench route`, which `benches/shaper` starts with a TUN device of each.
+//! The router between network namespaces: `smt-bench route`, which `benches/shaper` starts with a
+//! TUN device of each.
 //!
-//! [`Router`] decides what happens to a packet and when; [`run`] moves bytes. Every link (an ordered pair of nodes) draws from a generator of
-//! its own, seeded by `--seed` and the pair: one draw for loss and one for delay per packet, in order of arrival. So the n-th packet of a link
-//! meets the same fate in every run; which packet is the n-th is up to the programs and the machine. Packets of a link stay in order, since a
-//! link is a wire and not a network.
+//! [`Router`] decides what happens to a packet and when; [`run`] moves bytes. Every link (an
+//! ordered pair of nodes) draws from a generator of its own, seeded by `--seed` and the pair: one
+//! draw for loss and one for delay per packet, in order of arrival. So the n-th packet of a link
+//! meets the same fate in every run; which packet is the n-th is up to the programs and the
+//! machine. Packets of a link stay in order, since a link is a wire and not a network.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
@@ -24,8 +26,8 @@ use serde::Serialize;
 const OUTSIDE: u8 = 254;
 /// Packets taken from one device before the others get a turn.
 const BURST: usize = 64;
-/// Packets that come within this part of the delay between nodes are taken together: each waking of the router is time that the nodes do not
-/// have, where they share its processors.
+/// Packets that come within this part of the delay between nodes are taken together: each waking of
+/// the router is time that the nodes do not have, where they share its processors.
 const TOGETHER: f64 = 1.0 / 40.0;
 /// Longest packet of IPv4.
 const PACKET_MAX: usize = 65_535;
@@ -33,7 +35,8 @@ const PACKET_MAX: usize = 65_535;
 /// Carries packets between devices until standard input ends; then prints counts.
 #[derive(Clone, Debug, Args)]
 pub struct Options {
-    /// The last byte of each node's address, and the descriptor of its device, which this process has inherited.
+    /// The last byte of each node's address, and the descriptor of its device, which this process
+    /// has inherited.
     #[arg(long, value_name = "BYTE=FD,…", value_delimiter = ',', required = true)]
     devices: Vec<Device>,
     /// One way, between nodes, milliseconds.
@@ -70,7 +73,9 @@ impl FromStr for Device {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Device, String> {
-        let parts = text.split_once('=').and_then(|(node, fd)| Some((node.parse().ok()?, fd.parse().ok()?)));
+        let parts = text
+            .split_once('=')
+            .and_then(|(node, fd)| Some((node.parse().ok()?, fd.parse().ok()?)));
         let (node, descriptor) = parts.filter(|(_, fd)| *fd > 2).ok_or("a device is BYTE=FD")?;
         Ok(Device { node, descriptor })
     }
@@ -91,7 +96,8 @@ impl FromStr for Cut {
         let mut parts = text.splitn(3, ':');
         let mut seconds = || parts.next()?.parse().ok();
         let (from_s, to_s) = (seconds(), seconds());
-        let nodes = parts.next().and_then(|nodes| nodes.split(',').map(|node| node.parse().ok()).collect());
+        let nodes =
+            parts.next().and_then(|nodes| nodes.split(',').map(|node| node.parse().ok()).collect());
         match (from_s, to_s, nodes) {
             (Some(from_s), Some(to_s), Some(nodes)) => Ok(Cut { from_s, to_s, nodes }),
             _ => Err("a cut is FROM:TO:NODES, for example 10:15:0,2".to_owned()),
@@ -137,7 +143,8 @@ impl Link {
         if lost < self.loss {
             return None;
         }
-        let delay = Duration::try_from_secs_f64(self.delay_s + self.jitter_s * late).unwrap_or_default();
+        let delay =
+            Duration::try_from_secs_f64(self.delay_s + self.jitter_s * late).unwrap_or_default();
         self.last = self.last.max(now.saturating_add(delay));
         Some(self.last)
     }
@@ -161,10 +168,12 @@ struct Router {
 impl Router {
     fn new(options: &Options) -> Router {
         let nodes = || options.devices.iter().map(|device| device.node);
-        let pairs = nodes().flat_map(|from| nodes().filter(move |to| *to != from).map(move |to| (from, to)));
+        let pairs = nodes()
+            .flat_map(|from| nodes().filter(move |to| *to != from).map(move |to| (from, to)));
         let link = |(from, to): (u8, u8)| {
             let is_outside = from == OUTSIDE || to == OUTSIDE;
-            let seed = options.seed.rotate_left(16) ^ u64::from(from).rotate_left(8) ^ u64::from(to);
+            let seed =
+                options.seed.rotate_left(16) ^ u64::from(from).rotate_left(8) ^ u64::from(to);
             let between_nodes = |value: f64| if is_outside { 0.0 } else { value };
             let link = Link {
                 random: ChaCha8Rng::seed_from_u64(seed),
@@ -203,7 +212,8 @@ impl Router {
             },
             _ => None,
         };
-        let Some((to, link)) = to.and_then(|to| Some((to, self.links.get_mut(&(from, to))?))) else {
+        let Some((to, link)) = to.and_then(|to| Some((to, self.links.get_mut(&(from, to))?)))
+        else {
             return count(&mut self.counts.foreign);
         };
         let Some(due) = link.due(now) else { return count(&mut self.counts.lost) };
@@ -246,8 +256,12 @@ pub fn run(options: &Options) -> Result<Counts> {
         "delays are 0 to 60000 ms, a loss is 0 to 1"
     );
     let open = |device: &Device| {
-        #[allow(unsafe_code, reason = "benches/shaper has opened them for this process, which uses each once")]
-        // SAFETY: numbers above 2 that nothing here has opened; should one be closed, every use of it fails.
+        #[allow(
+            unsafe_code,
+            reason = "benches/shaper has opened them for this process, which uses each once"
+        )]
+        // SAFETY: numbers above 2 that nothing here has opened; should one be closed, every use of
+        // it fails.
         let descriptor = unsafe { OwnedFd::from_raw_fd(device.descriptor) };
         (device.node, descriptor)
     };
@@ -279,9 +293,15 @@ pub fn run(options: &Options) -> Result<Counts> {
         for ((node, device), _) in devices.iter().zip(heard).filter(|(_, heard)| *heard) {
             for _ in 0..BURST {
                 match rustix::io::read(device, &mut buffer) {
-                    Ok(length) => router.take(start.elapsed(), *node, buffer.get(..length).unwrap_or_default()),
+                    Ok(length) => router.take(
+                        start.elapsed(),
+                        *node,
+                        buffer.get(..length).unwrap_or_default(),
+                    ),
                     Err(Errno::AGAIN) => break,
-                    Err(error) => return Err(error).with_context(|| format!("reading the device of {node}")),
+                    Err(error) => {
+                        return Err(error).with_context(|| format!("reading the device of {node}"));
+                    }
                 }
             }
         }
@@ -307,7 +327,9 @@ mod tests {
     }
 
     fn router(flags: &str) -> Router {
-        let words = ["route", "--devices", "1=10,2=11,3=12,254=13"].into_iter().chain(flags.split_whitespace());
+        let words = ["route", "--devices", "1=10,2=11,3=12,254=13"]
+            .into_iter()
+            .chain(flags.split_whitespace());
         Router::new(&Line::parse_from(words).options)
     }
 
@@ -330,8 +352,9 @@ mod tests {
             router.take(ms(u64::from(number)), 1, &packet(2, number));
         }
         assert_eq!(router.give(ms(19)), None);
-        let all: Vec<u8> =
-            std::iter::from_fn(|| router.give(ms(100))).map(|(to, packet)| packet[20] * to / 2).collect();
+        let all: Vec<u8> = std::iter::from_fn(|| router.give(ms(100)))
+            .map(|(to, packet)| packet[20] * to / 2)
+            .collect();
         assert_eq!(all, (0..50).collect::<Vec<_>>());
         assert_eq!((router.bytes, router.next()), (0, None));
         router.take(ms(200), 254, &packet(3, 0));

@@ -26,10 +26,12 @@ use crate::load::progress::Progress;
 const READS_AT_ONCE: usize = 128;
 /// How long a call that prepares a run is repeated.
 const PATIENCE: Duration = Duration::from_secs(60);
-const SEQ_TAKEN: &str = "another payment has this seq. One of an earlier run may still wait for its shard; otherwise the parts of this run \
-    have different flags, or the key is used elsewhere";
+const SEQ_TAKEN: &str = "another payment has this seq. One of an earlier run may still wait for \
+                         its shard; otherwise the parts of this run have different flags, or the \
+                         key is used elsewhere";
 
-/// An address that replicas can take for a proxy, while the clients at 127.0.0.1 remain without limits.
+/// An address that replicas can take for a proxy, while the clients at 127.0.0.1 remain without
+/// limits.
 pub(crate) const PROXY: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
 
 /// A network to load.
@@ -69,7 +71,11 @@ pub struct Held {
 
 impl From<Account> for Held {
     fn from(account: Account) -> Held {
-        Held { balance: account.balance.0, seq: account.next_seq.0, has_incoming: !account.incoming.is_empty() }
+        Held {
+            balance: account.balance.0,
+            seq: account.next_seq.0,
+            has_incoming: !account.incoming.is_empty(),
+        }
     }
 }
 
@@ -79,12 +85,14 @@ impl Target {
     /// # Errors
     /// As [`Target::at`].
     pub fn of(processes: &Processes) -> Result<Target> {
-        let urls: Vec<String> = processes.endpoints().iter().map(|local| format!("http://{}", local.rpc)).collect();
+        let urls: Vec<String> =
+            processes.endpoints().iter().map(|local| format!("http://{}", local.rpc)).collect();
         Target::at(&urls, Some(&processes.genesis_file()))
     }
 
-    /// A network that is there. Each endpoint is asked which replica it is, and followers and endpoints that do not answer are left out. The
-    /// genesis comes from `file`, or from the first endpoint.
+    /// A network that is there. Each endpoint is asked which replica it is, and followers and
+    /// endpoints that do not answer are left out. The genesis comes from `file`, or from the first
+    /// endpoint.
     ///
     /// # Errors
     /// No replica that answers, replicas of different networks, a genesis that cannot be had.
@@ -95,27 +103,39 @@ impl Target {
             let ask = || client.call::<GetNodeInfo>(&Empty {});
             // An earlier run may have used up our rate. Any other failure is reported at once.
             let info = match ask() {
-                Err(error) if error.kind() == Some(ErrorKind::RateLimited) => retry(Instant::now(), PATIENCE, ask),
+                Err(error) if error.kind() == Some(ErrorKind::RateLimited) => {
+                    retry(Instant::now(), PATIENCE, ask)
+                }
                 reply => reply.map_err(Into::into),
             };
-            let warn = |error| eprintln!("warning: leaving out {url}: {}", one_line(&format!("{error:#}")));
+            let warn = |error| {
+                eprintln!("warning: leaving out {url}: {}", one_line(&format!("{error:#}")))
+            };
             let Ok(info) = info.map_err(warn) else { continue };
-            ensure!(*hash.get_or_insert(info.genesis_hash) == info.genesis_hash, "{url} is of another network");
-            let shard: ShardAddress = info.shard.0.parse().with_context(|| format!("{url} names its shard"))?;
+            ensure!(
+                *hash.get_or_insert(info.genesis_hash) == info.genesis_hash,
+                "{url} is of another network"
+            );
+            let shard: ShardAddress =
+                info.shard.0.parse().with_context(|| format!("{url} names its shard"))?;
             if info.replica < info.committee_size {
                 endpoints.push(Endpoint { shard: shard.index(), replica: info.replica, client });
             }
         }
         endpoints.sort_by_key(|endpoint| (endpoint.shard, endpoint.replica));
         endpoints.dedup_by_key(|endpoint| (endpoint.shard, endpoint.replica));
-        let (first, hash) =
-            endpoints.first().zip(hash).context("no replica has answered; list replicas with --endpoints")?;
+        let (first, hash) = endpoints
+            .first()
+            .zip(hash)
+            .context("no replica has answered; list replicas with --endpoints")?;
         let (genesis, committees) = match file {
             Some(file) => read(file)?,
             None => {
                 let reply = retry(Instant::now(), PATIENCE, || first.client.genesis());
                 let bytes = reply.context("asking for the genesis file")?.file;
-                let bytes = bytes.context("the endpoint does not send the genesis file: give it with --genesis")?;
+                let bytes = bytes.context(
+                    "the endpoint does not send the genesis file: give it with --genesis",
+                )?;
                 Genesis::read(&bytes.0).context("the endpoint's genesis")?
             }
         };
@@ -153,7 +173,9 @@ impl Target {
     /// # Errors
     /// The shard has none.
     pub fn first(&self, shard: u32) -> Result<&Endpoint> {
-        self.of_shard(shard).next().with_context(|| format!("no endpoint is a replica of shard {shard}"))
+        self.of_shard(shard)
+            .next()
+            .with_context(|| format!("no endpoint is a replica of shard {shard}"))
     }
 
     /// One account as its shard has it now.
@@ -176,22 +198,26 @@ impl Target {
         })
     }
 
-    /// Many accounts. The requests share one WebSocket to each shard, so that distance costs little.
+    /// Many accounts. The requests share one WebSocket to each shard, so that distance costs
+    /// little.
     ///
     /// # Errors
     /// A shard does not answer, or the run is interrupted.
     pub fn accounts(&self, addresses: &[Address], progress: &mut Progress) -> Result<Vec<Held>> {
         let connect = |shard| Ok(Connection::new([self.first(shard)?.client.url()])?);
-        let connections: &[Connection] = &(0..self.shards()).map(connect).collect::<Result<Vec<_>>>()?;
+        let connections: &[Connection] =
+            &(0..self.shards()).map(connect).collect::<Result<Vec<_>>>()?;
         let read = async |address: &Address| {
-            let connection = connections.get(usize::try_from(address.shard(self.genesis.level).index())?);
+            let connection =
+                connections.get(usize::try_from(address.shard(self.genesis.level).index())?);
             let params = json!({ "address": address.to_bech32(self.hrp()) });
             match connection.context("no such shard")?.insist(GetAccount::NAME, &params).await {
                 Err(error) if error.kind == ErrorKind::UnknownAccount.word() => Ok(Held::default()),
                 reply => anyhow::Ok(serde_json::from_value::<Account>(reply?)?.into()),
             }
         };
-        let (mut replies, mut held) = (stream::iter(addresses).map(&read).buffered(READS_AT_ONCE), Vec::new());
+        let (mut replies, mut held) =
+            (stream::iter(addresses).map(&read).buffered(READS_AT_ONCE), Vec::new());
         while let Some(one) = block_on(replies.try_next()).context("reading the accounts")? {
             held.push(one);
             progress.advance("reading accounts", held.len(), addresses.len())?;
@@ -207,12 +233,18 @@ impl Target {
         let payer = payments.first().context("no payments")?.payment.payer.address();
         let client = &self.first(payer.shard(self.genesis.level).index())?.client;
         let payments = payments.iter().map(|payment| payment.to_bytes().into()).collect();
-        let request = schema::SubmitTransactions { payments, wait: Some(WaitFor::Certified), timeout_ms: None };
+        let request = schema::SubmitTransactions {
+            payments,
+            wait: Some(WaitFor::Certified),
+            timeout_ms: None,
+        };
         let submitted = retry(Instant::now(), PATIENCE, || {
             let outcomes = client.call::<SubmitTransactions>(&request)?.outcomes;
             // `pruned` means that a cut has used the seq, and nobody signs another payment with it.
             let mut errors = outcomes.into_iter().filter_map(|outcome| outcome.into_result().err());
-            errors.find(|error| error.kind != ErrorKind::Pruned).map_or(Ok(()), |error| Err(error.into()))
+            errors
+                .find(|error| error.kind != ErrorKind::Pruned)
+                .map_or(Ok(()), |error| Err(error.into()))
         });
         submitted.map_err(|error| match error.downcast_ref().and_then(ClientError::kind) {
             Some(ErrorKind::SeqUsed | ErrorKind::SeqConflict) => error.context(SEQ_TAKEN),
@@ -228,17 +260,24 @@ pub fn client(rpc: SocketAddr) -> Client {
 
 /// Repeats a call after retryable errors, such as those of a replica that is still catching up.
 /// `patience` counts from `began`, so that several calls can share it.
-pub(crate) fn retry<T>(began: Instant, patience: Duration, call: impl Fn() -> Result<T, ClientError>) -> Result<T> {
+pub(crate) fn retry<T>(
+    began: Instant,
+    patience: Duration,
+    call: impl Fn() -> Result<T, ClientError>,
+) -> Result<T> {
     const PAUSE: Duration = Duration::from_millis(250);
     loop {
         match call() {
-            Err(error) if error.retryable() && began.elapsed() < patience => std::thread::sleep(PAUSE),
+            Err(error) if error.retryable() && began.elapsed() < patience => {
+                std::thread::sleep(PAUSE)
+            }
             reply => return Ok(reply?),
         }
     }
 }
 
-/// Sends a JSON-RPC request or batch over a connection of its own. `headers`: further lines of the head.
+/// Sends a JSON-RPC request or batch over a connection of its own. `headers`: further lines of the
+/// head.
 pub(crate) fn send(rpc: SocketAddr, headers: &str, request: &str) -> Result<TcpStream> {
     write_request(TcpStream::connect(rpc)?, headers, request)
 }
@@ -260,8 +299,10 @@ fn write_request(mut stream: TcpStream, headers: &str, request: &str) -> Result<
     stream.set_read_timeout(Some(Duration::from_secs(60)))?;
     stream.set_write_timeout(Some(Duration::from_secs(60)))?;
     let (rpc, length) = (stream.peer_addr()?, request.len());
-    let head =
-        format!("POST / HTTP/1.1\r\nhost: {rpc}\r\nconnection: close\r\n{headers}content-length: {length}\r\n\r\n");
+    let head = format!(
+        "POST / HTTP/1.1\r\nhost: {rpc}\r\nconnection: close\r\n{headers}content-length: \
+         {length}\r\n\r\n"
+    );
     write!(stream, "{head}{request}")?;
     Ok(stream)
 }

@@ -1,8 +1,8 @@
-//! Payments and operations among replicas that are far apart and have default settings: their latency in round trips, and whether a
-//! sequencer is replaced without a fault.
+//! Payments and operations among replicas that are far apart and have default settings: their
+//! latency in round trips, and whether a sequencer is replaced without a fault.
 //!
-//! Busy and quiet phases alternate. Many calls fill the windows of the log and of the connections. Only a lone call meets the timeouts,
-//! because nothing else becomes final while it waits.
+//! Busy and quiet phases alternate. Many calls fill the windows of the log and of the connections.
+//! Only a lone call meets the timeouts, because nothing else becomes final while it waits.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -96,11 +96,16 @@ pub fn run(options: &Options) -> Result<()> {
     ensure!((0.0..1.0).contains(&loss), "--loss {loss}: a share, such as 0.01");
     let dir = tempfile::tempdir().context("making a directory")?;
     let links = Links { delay_ms: delay_ms.into(), jitter_ms: 0.0, loss, seed: 1 };
-    let (node, layout) = (program(options.node.as_deref())?, Layout::Namespaces(options.shaper.clone(), links));
+    let (node, layout) =
+        (program(options.node.as_deref())?, Layout::Namespaces(options.shaper.clone(), links));
     // The number of replicas is odd, so each gets a client of either kind.
-    let mut bench = Bench::start(node, dir.path(), replicas, u32::from(replicas).saturating_mul(2), layout)?;
+    let mut bench =
+        Bench::start(node, dir.path(), replicas, u32::from(replicas).saturating_mul(2), layout)?;
     let rpc = *bench.endpoints().first().context("no endpoints")?;
-    println!("{replicas} replicas, {delay_ms} ms one way, a share of {loss} of the packets lost, {seconds} s");
+    println!(
+        "{replicas} replicas, {delay_ms} ms one way, a share of {loss} of the packets lost, \
+         {seconds} s"
+    );
 
     let rounds = seconds.div_ceil(ROUND_SECONDS);
     let phase_s = f64::from(seconds) / f64::from(rounds) / 2.0;
@@ -109,9 +114,14 @@ pub fn run(options: &Options) -> Result<()> {
     for round in 1..=rounds {
         for (name, rate, all) in &mut phases {
             let (kinds, both) = ([Kind::Payment, Kind::Operation], rate.saturating_mul(2));
-            let (answered, ()) = bench.run_mixed(&kinds, both, phase_s, |_| sequencers.watch(rpc, phase_s))?;
-            let (calls, median, changes) = (answered.len(), median_ms(&answered), sequencers.changes);
-            eprintln!("{round} of {rounds}, {name}: {calls} calls, median {median:.0} ms, {changes} changes so far");
+            let (answered, ()) =
+                bench.run_mixed(&kinds, both, phase_s, |_| sequencers.watch(rpc, phase_s))?;
+            let (calls, median, changes) =
+                (answered.len(), median_ms(&answered), sequencers.changes);
+            eprintln!(
+                "{round} of {rounds}, {name}: {calls} calls, median {median:.0} ms, {changes} \
+                 changes so far"
+            );
             all.extend(answered);
         }
     }
@@ -121,13 +131,24 @@ pub fn run(options: &Options) -> Result<()> {
     let needed_ms = f64::from(delay_ms) * if replicas == 3 { 2.0 } else { 4.0 };
     let (mut figures, mut is_quick) = (serde_json::Map::new(), true);
     for (phase, rate, answered) in phases {
-        let (operations, payments): (Vec<_>, Vec<_>) = answered.into_iter().partition(|call| call.sum.is_some());
+        let (operations, payments): (Vec<_>, Vec<_>) =
+            answered.into_iter().partition(|call| call.sum.is_some());
         for (kind, calls) in [("payment", payments), ("operation", operations)] {
-            let (median, longest) = (median_ms(&calls), calls.iter().map(Answered::latency_ms).fold(0.0, f64::max));
+            let (median, longest) =
+                (median_ms(&calls), calls.iter().map(Answered::latency_ms).fold(0.0, f64::max));
             let (ratio, count) = (median / needed_ms, calls.len());
-            println!("{kind}s at {rate} a second: median {median:.0} ms, longest {longest:.0} ms, of {count}");
-            println!("  ratio {ratio:.2} to the {needed_ms} ms that the protocol needs (bound {RATIO_MAX})");
-            figures.insert(format!("{phase}_{kind}"), json!({ "median_ms": median, "ratio": ratio, "calls": count }));
+            println!(
+                "{kind}s at {rate} a second: median {median:.0} ms, longest {longest:.0} ms, of \
+                 {count}"
+            );
+            println!(
+                "  ratio {ratio:.2} to the {needed_ms} ms that the protocol needs (bound \
+                 {RATIO_MAX})"
+            );
+            figures.insert(
+                format!("{phase}_{kind}"),
+                json!({ "median_ms": median, "ratio": ratio, "calls": count }),
+            );
             is_quick &= ratio <= RATIO_MAX;
         }
     }
@@ -137,10 +158,19 @@ pub fn run(options: &Options) -> Result<()> {
         figures.insert("sequencer_changes".into(), changes.into());
         crate::report::json::save(path, &serde_json::to_string_pretty(&figures)?)?;
     }
-    println!("replica 0 measures a round trip of {:.0} ms", metric(rpc, "smt_committee_round_trip_seconds")? * 1e3);
-    println!("{} operations were answered; each has run once, in the same order on all replicas", bench.check()?);
+    println!(
+        "replica 0 measures a round trip of {:.0} ms",
+        metric(rpc, "smt_committee_round_trip_seconds")? * 1e3
+    );
+    println!(
+        "{} operations were answered; each has run once, in the same order on all replicas",
+        bench.check()?
+    );
     println!("packets: {}", bench.processes.stop().unwrap_or_default());
     ensure!(changes == 0, "a sequencer was replaced without a fault");
-    ensure!(is_quick, "a median is above {RATIO_MAX} times the round trips that the protocol needs");
+    ensure!(
+        is_quick,
+        "a median is above {RATIO_MAX} times the round trips that the protocol needs"
+    );
     Ok(())
 }

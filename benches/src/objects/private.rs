@@ -1,7 +1,9 @@
-//! Private transfers: the time to prove one, how many a shard runs, and what they do to payments beside them.
+//! Private transfers: the time to prove one, how many a shard runs, and what they do to payments
+//! beside them.
 //!
-//! A few transfers are really proven. One machine cannot prove as fast as a shard verifies, so the load has proofs that are forged under
-//! the development key. They cost a replica the same. Each transfer is signed by a new key, as wallets do.
+//! A few transfers are really proven. One machine cannot prove as fast as a shard verifies, so the
+//! load has proofs that are forged under the development key. They cost a replica the same. Each
+//! transfer is signed by a new key, as wallets do.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -29,7 +31,8 @@ pub struct Options {
     /// A smoke test of some seconds.
     #[arg(long)]
     pub short: bool,
-    /// Also measure payments beside so many transfers a second, to compare programs whose highest rates differ.
+    /// Also measure payments beside so many transfers a second, to compare programs whose highest
+    /// rates differ.
     #[arg(long, value_name = "N")]
     pub beside: Vec<u16>,
     /// The smt-node program [default: beside this one].
@@ -49,7 +52,8 @@ struct Payer {
 
 impl Payer {
     fn new(bench: &Bench) -> Result<Payer> {
-        let (network, endpoints) = (bench.clients.first().context("no clients")?.network, bench.endpoints());
+        let (network, endpoints) =
+            (bench.clients.first().context("no clients")?.network, bench.endpoints());
         let account = smt_genesis::load_account(1, ShardAddress::ROOT, 3 * CLIENTS);
         let user = User::new(account, network, *endpoints.first().context("no endpoints")?);
         let mut founder = Founder::new(user, None)?;
@@ -57,7 +61,8 @@ impl Payer {
         Ok(Payer { founder, network, endpoints })
     }
 
-    /// Proves a payment as a wallet does, with a new prover, and submits it. Returns the seconds for the key and for the proof.
+    /// Proves a payment as a wallet does, with a new prover, and submits it. Returns the seconds
+    /// for the key and for the proof.
     fn prove(&self, entries: usize) -> Result<(f64, f64)> {
         let (draft, start) = (self.founder.forger(entries)?.draft, Instant::now());
         let (prover, ready) = (Prover::development()?, Instant::now());
@@ -66,22 +71,30 @@ impl Payer {
         Ok((ready.duration_since(start).as_secs_f64(), proof_s))
     }
 
-    /// Submits `rate` transfers a second, and waits for their answers. Returns when each was answered, from the start.
+    /// Submits `rate` transfers a second, and waits for their answers. Returns when each was
+    /// answered, from the start.
     fn submit(&self, transfers: &[Transfer], rate: f64) -> Result<Vec<Duration>> {
         let start = Instant::now();
         let send = |first: usize, rpc: SocketAddr| {
-            let calls = transfers.iter().enumerate().skip(first).step_by(SENDERS).map(|(number, transfer)| {
-                std::thread::sleep(Duration::from_secs_f64(number as f64 / rate).saturating_sub(start.elapsed()));
-                let [seed, _] = transfer.spend.nullifiers;
-                let (address, arguments) = (self.founder.pool.address, pool::arguments(transfer)?);
-                let stranger = User::new(SecretKey::from_seed(seed), self.network, rpc);
-                stranger.call(address, smt_pool::TRANSFER, &arguments).map(|_| start.elapsed())
-            });
+            let calls = transfers.iter().enumerate().skip(first).step_by(SENDERS).map(
+                |(number, transfer)| {
+                    std::thread::sleep(
+                        Duration::from_secs_f64(number as f64 / rate)
+                            .saturating_sub(start.elapsed()),
+                    );
+                    let [seed, _] = transfer.spend.nullifiers;
+                    let (address, arguments) =
+                        (self.founder.pool.address, pool::arguments(transfer)?);
+                    let stranger = User::new(SecretKey::from_seed(seed), self.network, rpc);
+                    stranger.call(address, smt_pool::TRANSFER, &arguments).map(|_| start.elapsed())
+                },
+            );
             calls.collect::<Result<Vec<_>>>()
         };
         std::thread::scope(|scope| {
             let senders = (0..SENDERS).zip(self.endpoints.iter().cycle());
-            let threads: Vec<_> = senders.map(|(first, rpc)| scope.spawn(move || send(first, *rpc))).collect();
+            let threads: Vec<_> =
+                senders.map(|(first, rpc)| scope.spawn(move || send(first, *rpc))).collect();
             Ok(threads.into_iter().map(join).collect::<Result<Vec<_>>>()?.concat())
         })
     }
@@ -97,47 +110,66 @@ fn latencies_ms(answered: &[Answered]) -> [f64; 2] {
 /// # Errors
 /// A transfer was refused, lost, or has run twice.
 pub fn run(options: &Options) -> Result<()> {
-    let (proofs, burst, seconds, rounds) = if options.short { (1usize, 48, 1.0, 1) } else { (5, 2_000, 5.0, 3) };
+    let (proofs, burst, seconds, rounds) =
+        if options.short { (1usize, 48, 1.0, 1) } else { (5, 2_000, 5.0, 3) };
     let dir = tempfile::tempdir().context("making a directory")?;
-    let mut bench = Bench::start(program(options.node.as_deref())?, dir.path(), 3, 3 * CLIENTS, Layout::Processes)?;
+    let mut bench = Bench::start(
+        program(options.node.as_deref())?,
+        dir.path(),
+        3,
+        3 * CLIENTS,
+        Layout::Processes,
+    )?;
     let payer = Payer::new(&bench)?;
-    let (key_s, proof_s) = (1..=proofs).map(|entries| payer.prove(entries)).collect::<Result<(Vec<_>, Vec<_>)>>()?;
+    let (key_s, proof_s) =
+        (1..=proofs).map(|entries| payer.prove(entries)).collect::<Result<(Vec<_>, Vec<_>)>>()?;
     let (key_s, proof_s, threads) = (median(key_s), median(proof_s), rayon::current_num_threads());
     println!(
-        "time to prove a transfer on {threads} threads: {proof_s:.2} s, after {key_s:.2} s for the development key"
+        "time to prove a transfer on {threads} threads: {proof_s:.2} s, after {key_s:.2} s for \
+         the development key"
     );
 
     let mut forger = payer.founder.forger(proofs.saturating_add(1))?;
-    let mut forge = |count| std::iter::repeat_with(|| forger.make()).take(count).collect::<Vec<_>>();
+    let mut forge =
+        |count| std::iter::repeat_with(|| forger.make()).take(count).collect::<Vec<_>>();
     let transfers = forge(burst);
     let (start, cpu) = (Instant::now(), Bench::cpu(&bench.processes));
     payer.submit(&transfers, f64::INFINITY)?;
     let most = burst as f64 / start.elapsed().as_secs_f64();
-    let cpu_ms = Bench::cpu(&bench.processes).saturating_sub(cpu).as_secs_f64() * 1e3 / burst as f64 / 3.0;
-    println!("private transfers a second and shard: {most:.0}, at {cpu_ms:.1} ms of each replica's CPU time");
+    let cpu_ms =
+        Bench::cpu(&bench.processes).saturating_sub(cpu).as_secs_f64() * 1e3 / burst as f64 / 3.0;
+    println!(
+        "private transfers a second and shard: {most:.0}, at {cpu_ms:.1} ms of each replica's CPU \
+         time"
+    );
 
     let (all, ()) = bench.run(Kind::Payment, 0, seconds, |_| Ok(()))?;
     let rate = u32::try_from(to_u64(all.len() as f64 / seconds / 4.0))?.max(1);
-    let loads = [0.0, most / 4.0, most].into_iter().chain(options.beside.iter().copied().map(f64::from));
+    let loads =
+        [0.0, most / 4.0, most].into_iter().chain(options.beside.iter().copied().map(f64::from));
     let mut loads: Vec<_> = loads.map(|load| (load, 0.0, Vec::new())).collect();
     // In turn, so that all see the same machine.
     for _ in 0..rounds {
         for (load, reached, answered) in &mut loads {
             let transfers = forge(usize::try_from(to_u64(*load * seconds))?);
-            let (payments, times) = bench.run(Kind::Payment, rate, seconds, |_| payer.submit(&transfers, *load))?;
+            let (payments, times) =
+                bench.run(Kind::Payment, rate, seconds, |_| payer.submit(&transfers, *load))?;
             answered.extend(payments);
             // Transfers that fall behind are answered after the payments have ended.
             let in_time = times.iter().filter(|time| time.as_secs_f64() <= seconds).count();
             *reached += in_time as f64 / seconds / f64::from(rounds);
         }
     }
-    let latencies: Vec<_> =
-        loads.iter().map(|(load, reached, answered)| (*load, *reached, latencies_ms(answered))).collect();
+    let latencies: Vec<_> = loads
+        .iter()
+        .map(|(load, reached, answered)| (*load, *reached, latencies_ms(answered)))
+        .collect();
     let (_, _, [alone, _]) = latencies.first().context("no loads")?;
     println!("payments at {rate} a second, a quarter of their highest rate with one a call:");
     for (load, reached, [p50, p99]) in &latencies {
         println!(
-            "  beside {reached:3.0} of {load:3.0} transfers a second: median {p50:.1} ms ({:.2} times), p99 {p99:.1} ms",
+            "  beside {reached:3.0} of {load:3.0} transfers a second: median {p50:.1} ms ({:.2} \
+             times), p99 {p99:.1} ms",
             p50 / alone
         );
     }

@@ -1,6 +1,8 @@
-//! Three members of etcd, and as much of gRPC over HTTP/2 (RFC 9113) as `Put`, `Range` and `Watch` need.
+//! Three members of etcd, and as much of gRPC over HTTP/2 (RFC 9113) as `Put`, `Range` and `Watch`
+//! need.
 //!
-//! Field numbers are those of etcd's `rpc.proto` and `kv.proto`. The store's revision serves as a write's number and version.
+//! Field numbers are those of etcd's `rpc.proto` and `kv.proto`. The store's revision serves as a
+//! write's number and version.
 
 use std::path::Path;
 use std::process::Command;
@@ -24,8 +26,18 @@ impl Etcd {
         let start = |peer: u16| {
             let (port, mut command) = (ports::reserve(1)?, Command::new("etcd"));
             command.current_dir(dir).args(["--name", &peer.to_string(), "--initial-cluster", &all]);
-            command.args(["--listen-peer-urls", &url(peer), "--initial-advertise-peer-urls", &url(peer)]);
-            command.args(["--listen-client-urls", &url(port), "--advertise-client-urls", &url(port)]);
+            command.args([
+                "--listen-peer-urls",
+                &url(peer),
+                "--initial-advertise-peer-urls",
+                &url(peer),
+            ]);
+            command.args([
+                "--listen-client-urls",
+                &url(port),
+                "--advertise-client-urls",
+                &url(port),
+            ]);
             Ok((Process::spawn("etcd", command, None)?, port))
         };
         let mut etcd = Etcd { members: peers.into_iter().map(start).collect::<Result<_>>()? };
@@ -60,7 +72,8 @@ impl Cluster for Etcd {
 
     fn clients(&self, role: Role, count: u32) -> Result<Vec<Box<dyn Protocol>>> {
         let epoch = Clock::start().now();
-        let client = |index| Grpc { role, epoch, index, stream: 1, data: Vec::new(), revision: None };
+        let client =
+            |index| Grpc { role, epoch, index, stream: 1, data: Vec::new(), revision: None };
         Ok((0..count).map(|index| Box::new(client(index)) as _).collect())
     }
 }
@@ -91,7 +104,8 @@ struct Grpc {
 }
 
 impl Grpc {
-    /// As with real clients, the first call adds its headers to the HPACK table and later ones refer to them.
+    /// As with real clients, the first call adds its headers to the HPACK table and later ones
+    /// refer to them.
     fn call(&mut self, method: &str, message: &[u8]) -> Result<Vec<u8>> {
         // POST, http
         let mut headers = vec![0x83, 0x86];
@@ -99,7 +113,9 @@ impl Grpc {
             // :path, :authority, content-type, te
             let path = format!("/etcdserverpb.{method}");
             let names: [&[u8]; 4] = [b"\x44", b"\x41", b"\x5f", b"\x40\x02te"];
-            for (name, value) in names.into_iter().zip([&path, "localhost", "application/grpc", "trailers"]) {
+            for (name, value) in
+                names.into_iter().zip([&path, "localhost", "application/grpc", "trailers"])
+            {
                 headers.extend(prefixed(name, value.as_bytes())?);
             }
         } else {
@@ -108,12 +124,14 @@ impl Grpc {
         let data = [&[0][..], &u32::try_from(message.len())?.to_be_bytes(), message].concat();
         let (stream, end) = (self.stream, if self.role.watches() { 0 } else { END_STREAM });
         self.stream = stream.saturating_add(2);
-        Ok([frame(HEADERS, END_HEADERS, stream, &headers)?, frame(DATA, end, stream, &data)?].concat())
+        Ok([frame(HEADERS, END_HEADERS, stream, &headers)?, frame(DATA, end, stream, &data)?]
+            .concat())
     }
 
     fn take_message(&mut self) -> Option<Vec<u8>> {
         let (&[_compressed, length @ ..], rest) = self.data.split_first_chunk::<5>()?;
-        let (message, rest) = rest.split_at_checked(usize::try_from(u32::from_be_bytes(length)).ok()?)?;
+        let (message, rest) =
+            rest.split_at_checked(usize::try_from(u32::from_be_bytes(length)).ok()?)?;
         let message = message.to_vec();
         self.data = rest.to_vec();
         Some(message)
@@ -121,11 +139,14 @@ impl Grpc {
 
     fn handle(&mut self, message: &[u8], events: &mut Vec<Event>) -> Result<()> {
         // Field 3 is the revision both in a response's header and in a key-value pair.
-        let revision = |message, field| varint(&mut fields(fields(message, field).next()?, 3).next()?);
+        let revision =
+            |message, field| varint(&mut fields(fields(message, field).next()?, 3).next()?);
         if self.role.watches() {
             events.extend(fields(message, 3).map(|_created| Event::Ready));
             for event in fields(message, 11) {
-                events.push(Event::Delivery { version: revision(event, 2).context("an event without a revision")? });
+                events.push(Event::Delivery {
+                    version: revision(event, 2).context("an event without a revision")?,
+                });
             }
         } else {
             let field = if matches!(self.role, Role::Read | Role::ReadUnshared) { 2 } else { 1 };
@@ -146,17 +167,25 @@ impl Protocol for Grpc {
 
     fn request(&mut self) -> Result<Vec<u8>> {
         let first = |bytes: &[u8]| prefixed(&[(1 << 3) | 2], bytes);
-        let pair =
-            |a: &str, b: &str| anyhow::Ok([first(a.as_bytes())?, prefixed(&[(2 << 3) | 2], b.as_bytes())?].concat());
+        let pair = |a: &str, b: &str| {
+            anyhow::Ok([first(a.as_bytes())?, prefixed(&[(2 << 3) | 2], b.as_bytes())?].concat())
+        };
         let Grpc { epoch, index, stream, .. } = *self;
         let (method, message) = match self.role {
             Role::Append => (
                 "KV/Put",
-                pair(&format!("m/{epoch:x}/{stream:06x}{index:03x}"), &format!("{index:08x}{TEXT}{stream:08x}"))?,
+                pair(
+                    &format!("m/{epoch:x}/{stream:06x}{index:03x}"),
+                    &format!("{index:08x}{TEXT}{stream:08x}"),
+                )?,
             ),
-            Role::Increment | Role::IncrementUnshared => ("KV/Put", pair("counter", &stream.to_string())?),
+            Role::Increment | Role::IncrementUnshared => {
+                ("KV/Put", pair("counter", &stream.to_string())?)
+            }
             // Serializable: from the member's own state, like a live read of smt-node.
-            Role::Read | Role::ReadUnshared => ("KV/Range", [first(b"counter")?, vec![7 << 3, 1]].concat()),
+            Role::Read | Role::ReadUnshared => {
+                ("KV/Range", [first(b"counter")?, vec![7 << 3, 1]].concat())
+            }
             Role::WatchCounter => ("Watch/Watch", first(&first(b"counter")?)?),
             Role::WatchOther => ("Watch/Watch", first(&first(b"other")?)?),
             Role::WatchChat => ("Watch/Watch", first(&pair("m/", "m0")?)?),
@@ -166,7 +195,9 @@ impl Protocol for Grpc {
     }
 
     fn receive<'a>(&mut self, input: &'a [u8], output: &mut Output) -> Result<Option<&'a [u8]>> {
-        let Some((&[a, b, c, kind, flags, ..], rest)) = input.split_first_chunk::<9>() else { return Ok(None) };
+        let Some((&[a, b, c, kind, flags, ..], rest)) = input.split_first_chunk::<9>() else {
+            return Ok(None);
+        };
         let length = usize::try_from(u32::from_be_bytes([0, a, b, c]))?;
         let Some((payload, rest)) = rest.split_at_checked(length) else { return Ok(None) };
         match kind {
@@ -184,7 +215,9 @@ impl Protocol for Grpc {
             SETTINGS if !self.role.watches() => output.events.push(Event::Ready),
             PING if flags & ACK == 0 => output.reply.extend(frame(PING, ACK, 0, payload)?),
             // A stream that has ended may still be reset, with the code for "no error".
-            RST_STREAM | GOAWAY if payload != [0; 4] => bail!("etcd has ended a stream: {}", payload.escape_ascii()),
+            RST_STREAM | GOAWAY if payload != [0; 4] => {
+                bail!("etcd has ended a stream: {}", payload.escape_ascii())
+            }
             _ => {}
         }
         Ok(Some(rest))
@@ -212,7 +245,8 @@ fn fields(mut message: &[u8], wanted: u64) -> impl Iterator<Item = &[u8]> {
     let all = std::iter::from_fn(move || {
         let (tag, start) = (varint(&mut message)?, message);
         let number = varint(&mut message)?;
-        let value = if tag & 7 == 2 { message.split_off(..usize::try_from(number).ok()?)? } else { start };
+        let value =
+            if tag & 7 == 2 { message.split_off(..usize::try_from(number).ok()?)? } else { start };
         Some((tag >> 3, value))
     });
     all.filter_map(move |(field, value)| (field == wanted).then_some(value))
@@ -225,7 +259,14 @@ mod tests {
     #[test]
     fn two_events_in_a_message_that_spans_frames_are_two_deliveries() {
         let data = [0, 0, 0, 0, 13, 0x5a, 4, 0x12, 2, 0x18, 127, 0x5a, 5, 0x12, 3, 0x18, 0x80, 1];
-        let mut grpc = Grpc { role: Role::WatchCounter, epoch: 0, index: 0, stream: 3, data: vec![], revision: None };
+        let mut grpc = Grpc {
+            role: Role::WatchCounter,
+            epoch: 0,
+            index: 0,
+            stream: 3,
+            data: vec![],
+            revision: None,
+        };
         let mut output = Output::default();
         for part in data.chunks(4) {
             let frame = frame(DATA, 0, 1, part).unwrap();

@@ -1,6 +1,8 @@
-//! The load generator: one thread, and for each client one TCP connection with at most one open request.
+//! The load generator: one thread, and for each client one TCP connection with at most one open
+//! request.
 //!
-//! It shares the cores with the servers, so it has no async runtime and builds its requests before the measurement.
+//! It shares the cores with the servers, so it has no async runtime and builds its requests before
+//! the measurement.
 
 use std::collections::VecDeque;
 use std::io::{ErrorKind, Read as _, Write as _};
@@ -115,14 +117,23 @@ impl Generator {
     }
 
     /// Adds connections and waits until they are ready. Those beyond the clients only watch.
-    pub(super) fn connect(&mut self, protocols: Vec<Box<dyn Protocol>>, ports: &[u16]) -> Result<()> {
+    pub(super) fn connect(
+        &mut self,
+        protocols: Vec<Box<dyn Protocol>>,
+        ports: &[u16],
+    ) -> Result<()> {
         for (mut protocol, port) in protocols.into_iter().zip(ports.iter().cycle()) {
-            let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, *port)).context("connecting")?;
+            let mut stream =
+                TcpStream::connect((Ipv4Addr::LOCALHOST, *port)).context("connecting")?;
             stream.set_nodelay(true)?;
             stream.write_all(&protocol.greeting()?)?;
             stream.set_nonblocking(true)?;
             let token = Token(self.connections.len());
-            self.poll.registry().register(&mut SourceFd(&stream.as_raw_fd()), token, Interest::READABLE)?;
+            self.poll.registry().register(
+                &mut SourceFd(&stream.as_raw_fd()),
+                token,
+                Interest::READABLE,
+            )?;
             let (input, requests, deliveries) = Default::default();
             self.connections.push(Connection {
                 stream,
@@ -157,8 +168,8 @@ impl Generator {
         self.phase.calls.pop().context("no answer")
     }
 
-    /// Sends `rate` requests a second, or without a rate as many as are answered. Then waits for all answers and, if the writes are
-    /// `watched`, until each watcher has the last one.
+    /// Sends `rate` requests a second, or without a rate as many as are answered. Then waits for
+    /// all answers and, if the writes are `watched`, until each watcher has the last one.
     pub(super) fn run(&mut self, rate: Option<f64>, seconds: f64, watched: bool) -> Result<Phase> {
         (self.start, self.phase) = (Instant::now(), Phase::default());
         let (mut count, mut starved) = (0.0, false);
@@ -174,15 +185,20 @@ impl Generator {
                 starved = false;
                 self.sleep(due.min(seconds) - now)?;
             } else {
-                // A request that has waited for a free client counts from its scheduled time, so that a stall cannot hide.
+                // A request that has waited for a free client counts from its scheduled time, so
+                // that a stall cannot hide.
                 self.send(if starved { due } else { now })?;
                 count += 1.0;
             }
         }
         self.wait_for("an answer", |this| this.idle.len() == this.clients)?;
-        if let Some(last) = self.phase.calls.iter().map(|call| call.version).max().filter(|_| watched) {
+        if let Some(last) =
+            self.phase.calls.iter().map(|call| call.version).max().filter(|_| watched)
+        {
             for index in self.clients..self.connections.len() {
-                let has_last = |this: &Self| this.connections.get(index).is_some_and(|watcher| watcher.version >= last);
+                let has_last = |this: &Self| {
+                    this.connections.get(index).is_some_and(|watcher| watcher.version >= last)
+                };
                 self.wait_for("the last write to reach every watcher", has_last)?;
             }
         }
@@ -201,8 +217,11 @@ impl Generator {
     }
 
     fn send(&mut self, sent: f64) -> Result<()> {
-        let client =
-            self.idle.pop_front().and_then(|index| self.connections.get_mut(index)).context("no idle client")?;
+        let client = self
+            .idle
+            .pop_front()
+            .and_then(|index| self.connections.get_mut(index))
+            .context("no idle client")?;
         if client.requests.is_empty() {
             client.requests.push_back(client.protocol.request()?);
             self.phase.built_late = self.phase.built_late.saturating_add(1);
@@ -220,7 +239,8 @@ impl Generator {
         Ok(())
     }
 
-    /// Like `receive`, whose timeout is rounded up to whole milliseconds and so too coarse for a schedule.
+    /// Like `receive`, whose timeout is rounded up to whole milliseconds and so too coarse for a
+    /// schedule.
     fn sleep(&mut self, seconds: f64) -> Result<()> {
         let timeout = Duration::from_secs_f64(seconds).try_into()?;
         let mut all = [PollFd::new(self.poll.registry(), PollFlags::IN)];
@@ -247,7 +267,12 @@ impl Generator {
                     Event::Answer { number, version } => {
                         connection.requests.pop_front().context("an answer without a request")?;
                         connection.answers = connection.answers.saturating_add(1);
-                        self.phase.calls.push(Call { sent: connection.sent, answered: now, number, version });
+                        self.phase.calls.push(Call {
+                            sent: connection.sent,
+                            answered: now,
+                            number,
+                            version,
+                        });
                         self.idle.push_back(index);
                     }
                     Event::Retry => {
@@ -255,7 +280,10 @@ impl Generator {
                         connection.send()?;
                     }
                     Event::Delivery { version } => {
-                        ensure!(version >= connection.version, "a watcher has gone back to version {version}");
+                        ensure!(
+                            version >= connection.version,
+                            "a watcher has gone back to version {version}"
+                        );
                         connection.version = version;
                         connection.deliveries.push((version, now));
                     }

@@ -1,4 +1,5 @@
-//! A PostgreSQL primary whose commits wait for one of two standbys, and prepared statements in its extended query protocol.
+//! A PostgreSQL primary whose commits wait for one of two standbys, and prepared statements in its
+//! extended query protocol.
 
 use std::fs;
 use std::os::unix::process::CommandExt as _;
@@ -19,8 +20,10 @@ max_connections = 1100
 synchronous_standby_names = 'ANY 1 (*)'
 ";
 
-const SCHEMA: &str = "CREATE TABLE counter (id int PRIMARY KEY, n bigint); INSERT INTO counter VALUES (1, 0);
-CREATE TABLE messages (id bigserial PRIMARY KEY, author text, text text, time timestamptz DEFAULT now())";
+const SCHEMA: &str = "CREATE TABLE counter (id int PRIMARY KEY, n bigint); INSERT INTO counter \
+                      VALUES (1, 0);
+CREATE TABLE messages (id bigserial PRIMARY KEY, author text, text text, time timestamptz DEFAULT \
+                      now())";
 
 pub(super) struct Postgres {
     dir: PathBuf,
@@ -34,13 +37,17 @@ impl Postgres {
         if rustix::process::geteuid().is_root() {
             std::os::unix::fs::chown(dir, Some(NOBODY), Some(NOBODY))?;
         }
-        let mut this = Postgres { dir: dir.to_owned(), port: ports::reserve(1)?, servers: Vec::new() };
+        let mut this =
+            Postgres { dir: dir.to_owned(), port: ports::reserve(1)?, servers: Vec::new() };
         output(&mut this.command("initdb", "-D primary -U postgres -A trust --no-locale")?)?;
         fs::write(dir.join("primary/postgresql.auto.conf"), SETTINGS)?;
         this.serve("primary", this.port)?;
         this.wait_for_standbys("0")?;
         for name in ["first", "second"] {
-            output(&mut this.command("pg_basebackup", &format!("-D {name} --write-recovery-conf --checkpoint fast"))?)?;
+            output(&mut this.command(
+                "pg_basebackup",
+                &format!("-D {name} --write-recovery-conf --checkpoint fast"),
+            )?)?;
             this.serve(name, ports::reserve(1)?)?;
         }
         this.wait_for_standbys("2")?;
@@ -51,10 +58,16 @@ impl Postgres {
     fn command(&self, program: &str, flags: &str) -> Result<Command> {
         // Debian keeps the server's programs off the PATH.
         let releases = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
-        let newest = releases.map(|release| release.path().join("bin")).filter(|bin| bin.join("initdb").exists()).max();
+        let newest = releases
+            .map(|release| release.path().join("bin"))
+            .filter(|bin| bin.join("initdb").exists())
+            .max();
         let path = std::env::var_os("PATH").unwrap_or_default();
         let mut command = Command::new(program);
-        command.env("PATH", std::env::join_paths(newest.into_iter().chain(std::env::split_paths(&path)))?);
+        command.env(
+            "PATH",
+            std::env::join_paths(newest.into_iter().chain(std::env::split_paths(&path)))?,
+        );
         command.envs([("PGHOST", "127.0.0.1"), ("PGUSER", "postgres"), ("PGDATABASE", "postgres")]);
         command.env("PGPORT", self.port.to_string()).current_dir(&self.dir).args(flags.split(' '));
         if rustix::process::geteuid().is_root() {
@@ -77,7 +90,8 @@ impl Postgres {
     fn wait_for_standbys(&mut self, count: &str) -> Result<()> {
         eventually("PostgreSQL starts", TIMEOUT, || {
             self.servers.iter_mut().try_for_each(Process::check_running)?;
-            let found = self.sql("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'")?;
+            let found =
+                self.sql("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'")?;
             ensure!(found.trim() == count, "{} synchronous standbys", found.trim());
             Ok(())
         })
@@ -95,36 +109,47 @@ impl Cluster for Postgres {
             let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
             stat.rsplit_once(") ")?.1.split(' ').nth(1)?.parse().ok()
         };
-        let all = fs::read_dir("/proc")?.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
+        let all = fs::read_dir("/proc")?
+            .filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
         Ok(all
-            .filter(|pid| servers.contains(pid) || parent(pid).is_some_and(|parent| servers.contains(&parent)))
+            .filter(|pid| {
+                servers.contains(pid) || parent(pid).is_some_and(|parent| servers.contains(&parent))
+            })
             .collect())
     }
 
     fn ports(&self) -> Result<Vec<u16>> {
-        // The processes of closed connections linger, and would count against the limit and disturb the next row.
+        // The processes of closed connections linger, and would count against the limit and disturb
+        // the next row.
         eventually("earlier connections have ended", TIMEOUT, || {
-            let open = self.sql("SELECT count(*) - 1 FROM pg_stat_activity WHERE backend_type = 'client backend'")?;
+            let open = self.sql(
+                "SELECT count(*) - 1 FROM pg_stat_activity WHERE backend_type = 'client backend'",
+            )?;
             ensure!(open.trim() == "0", "{} connections", open.trim());
             Ok(vec![self.port])
         })
     }
 
     fn clients(&self, role: Role, count: u32) -> Result<Vec<Box<dyn Protocol>>> {
-        let prepare = |sql: &str| anyhow::Ok([message(b'P', &format!("s\0{sql}\0\0\0"))?, message(b'S', "")?].concat());
+        let prepare = |sql: &str| {
+            anyhow::Ok([message(b'P', &format!("s\0{sql}\0\0\0"))?, message(b'S', "")?].concat())
+        };
         let setup = match role {
-            Role::Append => {
-                prepare(&format!("INSERT INTO messages (author, text) VALUES ('01234567', '{TEXT}') RETURNING id"))
-            }
-            Role::Increment | Role::IncrementUnshared => {
-                prepare("UPDATE counter SET n = n + 1 WHERE id = 1 RETURNING n, pg_notify('counter', n::text)")
-            }
+            Role::Append => prepare(&format!(
+                "INSERT INTO messages (author, text) VALUES ('01234567', '{TEXT}') RETURNING id"
+            )),
+            Role::Increment | Role::IncrementUnshared => prepare(
+                "UPDATE counter SET n = n + 1 WHERE id = 1 RETURNING n, pg_notify('counter', \
+                 n::text)",
+            ),
             Role::Read | Role::ReadUnshared => prepare("SELECT n FROM counter WHERE id = 1"),
             Role::WatchCounter => message(b'Q', "LISTEN counter\0"),
             Role::WatchOther => message(b'Q', "LISTEN other\0"),
             Role::Pay | Role::WatchChat => bail!("{role:?} is not measured for PostgreSQL"),
         }?;
-        Ok((0..count).map(|_| Box::new(Session { setup: setup.clone(), number: None }) as _).collect())
+        Ok((0..count)
+            .map(|_| Box::new(Session { setup: setup.clone(), number: None }) as _)
+            .collect())
     }
 }
 
@@ -143,15 +168,19 @@ impl Protocol for Session {
 
     fn request(&mut self) -> Result<Vec<u8>> {
         // Bind, Execute, Sync
-        Ok([message(b'B', "\0s\0\0\0\0\0\0\0")?, message(b'E', "\0\0\0\0\0")?, message(b'S', "")?].concat())
+        Ok([message(b'B', "\0s\0\0\0\0\0\0\0")?, message(b'E', "\0\0\0\0\0")?, message(b'S', "")?]
+            .concat())
     }
 
     fn receive<'a>(&mut self, input: &'a [u8], output: &mut Output) -> Result<Option<&'a [u8]>> {
-        let Some((&[kind, length @ ..], rest)) = input.split_first_chunk::<5>() else { return Ok(None) };
+        let Some((&[kind, length @ ..], rest)) = input.split_first_chunk::<5>() else {
+            return Ok(None);
+        };
         let length = usize::try_from(u32::from_be_bytes(length))?.saturating_sub(4);
         let Some((body, rest)) = rest.split_at_checked(length) else { return Ok(None) };
         let number = |skipped: usize, string: usize| {
-            let digits = body.get(skipped..).and_then(|rest| rest.split(|byte| *byte == 0).nth(string));
+            let digits =
+                body.get(skipped..).and_then(|rest| rest.split(|byte| *byte == 0).nth(string));
             anyhow::Ok(str::from_utf8(digits.context("a message is too short")?)?.parse()?)
         };
         match kind {
@@ -161,10 +190,14 @@ impl Protocol for Session {
             b'A' => output.events.push(Event::Delivery { version: number(4, 1)? }),
             // ReadyForQuery
             b'Z' if !self.setup.is_empty() => output.reply.append(&mut self.setup),
-            b'Z' => output
-                .events
-                .push(self.number.take().map_or(Event::Ready, |number| Event::Answer { number, version: number })),
-            b'E' => bail!("PostgreSQL reports: {}", String::from_utf8_lossy(body).replace('\0', " ")),
+            b'Z' => output.events.push(
+                self.number
+                    .take()
+                    .map_or(Event::Ready, |number| Event::Answer { number, version: number }),
+            ),
+            b'E' => {
+                bail!("PostgreSQL reports: {}", String::from_utf8_lossy(body).replace('\0', " "))
+            }
             _ => {}
         }
         Ok(Some(rest))
@@ -172,5 +205,6 @@ impl Protocol for Session {
 }
 
 fn message(kind: u8, body: &str) -> Result<Vec<u8>> {
-    Ok([&[kind][..], &u32::try_from(body.len())?.saturating_add(4).to_be_bytes(), body.as_bytes()].concat())
+    Ok([&[kind][..], &u32::try_from(body.len())?.saturating_add(4).to_be_bytes(), body.as_bytes()]
+        .concat())
 }

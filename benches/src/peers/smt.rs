@@ -21,7 +21,10 @@ use smt_ledger::objects::MAX_FUEL;
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
 use smt_types::patch;
-use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payer, Payment, Seq, ShardAddress};
+use smt_types::{
+    Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payer, Payment, Seq,
+    ShardAddress,
+};
 
 use super::system::{Cluster, Event, Output, Protocol, Role, TEXT, TIMEOUT};
 use crate::load::schedule::to_u64;
@@ -34,7 +37,8 @@ const SEED: u64 = 1;
 const ACCOUNTS: u32 = 1_000;
 /// A hundred times the budgets of a public shard.
 pub(crate) const BUDGETS: &str = "--fuel-per-second 10000000000 --bytes-per-second 400000000";
-const CONNECTION_LIMITS: [&str; 2] = ["SMT_RPC_CONNECTIONS_MAX=10240", "SMT_RPC_CONNECTIONS_PER_ADDRESS_MAX=10240"];
+const CONNECTION_LIMITS: [&str; 2] =
+    ["SMT_RPC_CONNECTIONS_MAX=10240", "SMT_RPC_CONNECTIONS_PER_ADDRESS_MAX=10240"];
 
 pub(super) struct Smt {
     processes: Processes,
@@ -69,8 +73,13 @@ impl Smt {
 
 impl Cluster for Smt {
     fn describe(&self) -> Result<String> {
-        let (fuel, bytes) = (self.budget("per_second", "fuel")?, self.budget("per_second", "bytes")?);
-        Ok(format!("smt-node with budgets of {} fuel and {} bytes a second", whole(fuel), whole(bytes)))
+        let (fuel, bytes) =
+            (self.budget("per_second", "fuel")?, self.budget("per_second", "bytes")?);
+        Ok(format!(
+            "smt-node with budgets of {} fuel and {} bytes a second",
+            whole(fuel),
+            whole(bytes)
+        ))
     }
 
     fn pids(&self) -> Result<Vec<u32>> {
@@ -78,7 +87,8 @@ impl Cluster for Smt {
     }
 
     fn ports(&self) -> Result<Vec<u16>> {
-        let (sequencer, mut endpoints) = (to_u64(metric(self.rpc, "smt_log_sequencer")?), self.processes.endpoints());
+        let (sequencer, mut endpoints) =
+            (to_u64(metric(self.rpc, "smt_log_sequencer")?), self.processes.endpoints());
         endpoints.sort_by_key(|endpoint| u64::from(endpoint.replica) != sequencer);
         Ok(endpoints.iter().map(|endpoint| endpoint.rpc.port()).collect())
     }
@@ -94,7 +104,8 @@ impl Cluster for Smt {
             Role::IncrementUnshared => (&self.scores, 1, json!([0, 1])),
             Role::ReadUnshared => (&self.scores, 2, json!([])),
         };
-        let keys: Vec<SecretKey> = (0..ACCOUNTS).map(|index| load_account(SEED, ShardAddress::ROOT, index)).collect();
+        let keys: Vec<SecretKey> =
+            (0..ACCOUNTS).map(|index| load_account(SEED, ShardAddress::ROOT, index)).collect();
         let shared = Arc::new(Shared {
             role,
             rpc: self.rpc,
@@ -198,12 +209,17 @@ impl Socket {
         let (number, version) = match serde_json::from_slice(text)? {
             Reply { result: Some(_), .. } if role.watches() => return Ok(None),
             Reply { result: Some(_), .. } if role == Role::Pay => (0, 0),
-            Reply { result: Some(Outcome { answer: Some(answer), ordinal: Some(ordinal) }), .. } => {
+            Reply {
+                result: Some(Outcome { answer: Some(answer), ordinal: Some(ordinal) }),
+                ..
+            } => {
                 // `first` returns [[0, number]], all other methods the bare number.
                 let number = answer.0.strip_prefix(&[0x81, 0x82, 0]).unwrap_or(&answer.0);
                 (ciborium::from_reader(number).context("an answer is not a number")?, ordinal.0)
             }
-            Reply { error: Some(error), .. } if error.retryable && !role.watches() => return Ok(Some(Event::Retry)),
+            Reply { error: Some(error), .. } if error.retryable && !role.watches() => {
+                return Ok(Some(Event::Retry));
+            }
             _ => bail!("smt-node reports: {}", String::from_utf8_lossy(text)),
         };
         self.answered = self.answered.saturating_add(1);
@@ -212,8 +228,13 @@ impl Socket {
 
     fn on_patch(&mut self, bytes: &[u8]) -> Result<Event> {
         let frame = patch::Frame::parse(bytes).context("a binary message is too short")?;
-        let event = if self.answer.is_empty() { Event::Ready } else { Event::Delivery { version: frame.ordinal } };
-        self.answer = patch::apply(&self.answer, frame.patch).context("a patch does not fit the previous answer")?;
+        let event = if self.answer.is_empty() {
+            Event::Ready
+        } else {
+            Event::Delivery { version: frame.ordinal }
+        };
+        self.answer = patch::apply(&self.answer, frame.patch)
+            .context("a patch does not fit the previous answer")?;
         Ok(event)
     }
 }
@@ -244,19 +265,36 @@ impl Protocol for Socket {
                     method: call.method,
                     arguments: Bounded::truncated(call.arguments.0.clone()),
                 };
-                rpc("smt_submitOperation", &json!({ "operation": HexBytes(operation.sign(key).to_bytes()) }))
+                rpc(
+                    "smt_submitOperation",
+                    &json!({ "operation": HexBytes(operation.sign(key).to_bytes()) }),
+                )
             }
             Role::Pay => {
-                let payee = self.shared.key(self.index.saturating_add(seq % 900).saturating_add(1))?.public().address();
+                let payee = self
+                    .shared
+                    .key(self.index.saturating_add(seq % 900).saturating_add(1))?
+                    .public()
+                    .address();
                 let key = self.shared.key(self.index)?;
-                let payment = Payment::new(network, key.public(), Seq(seq), payee, Amount(1)).sign(key);
-                rpc("smt_submitTransaction", &json!({ "payment": HexBytes(payment.to_bytes()), "wait": "final" }))
+                let payment =
+                    Payment::new(network, key.public(), Seq(seq), payee, Amount(1)).sign(key);
+                rpc(
+                    "smt_submitTransaction",
+                    &json!({ "payment": HexBytes(payment.to_bytes()), "wait": "final" }),
+                )
             }
             Role::Read => rpc("smt_readObject", &json!(call)),
             Role::ReadUnshared => {
                 // The map has one entry, so each count takes the same work.
                 let count = (self.seq << 8) | self.index;
-                rpc("smt_readObject", &json!(ReadObject { arguments: HexBytes(cbor(&json!([count]))), ..call.clone() }))
+                rpc(
+                    "smt_readObject",
+                    &json!(ReadObject {
+                        arguments: HexBytes(cbor(&json!([count]))),
+                        ..call.clone()
+                    }),
+                )
             }
             Role::WatchCounter | Role::WatchOther | Role::WatchChat => {
                 let params = json!({
@@ -269,8 +307,14 @@ impl Protocol for Socket {
 
     fn receive<'a>(&mut self, input: &'a [u8], output: &mut Output) -> Result<Option<&'a [u8]>> {
         if !self.upgraded {
-            let Some(end) = input.windows(4).position(|window| window == b"\r\n\r\n") else { return Ok(None) };
-            ensure!(input.starts_with(b"HTTP/1.1 101"), "smt-node refuses a WebSocket: {}", input.escape_ascii());
+            let Some(end) = input.windows(4).position(|window| window == b"\r\n\r\n") else {
+                return Ok(None);
+            };
+            ensure!(
+                input.starts_with(b"HTTP/1.1 101"),
+                "smt-node refuses a WebSocket: {}",
+                input.escape_ascii()
+            );
             self.upgraded = true;
             if self.shared.role.watches() {
                 output.reply.extend(self.request()?);
@@ -282,7 +326,9 @@ impl Protocol for Socket {
         let (kind, length, rest) = match *input {
             [kind, length @ 0..=125, ref rest @ ..] => (kind, u16::from(length), rest),
             [kind, 126, high, low, ref rest @ ..] => (kind, u16::from_be_bytes([high, low]), rest),
-            [_, 127..=255, ..] => bail!("a message is longer than any that this benchmark asks for"),
+            [_, 127..=255, ..] => {
+                bail!("a message is longer than any that this benchmark asks for")
+            }
             _ => return Ok(None),
         };
         let Some((payload, rest)) = rest.split_at_checked(length.into()) else { return Ok(None) };
@@ -298,7 +344,11 @@ impl Protocol for Socket {
     fn check(&self) -> Result<()> {
         if self.shared.role.watches() {
             match self.shared.last_answer.get_or_init(|| self.shared.read()) {
-                Ok(last) => ensure!(self.answer == *last, "watcher {} does not have the last answer", self.index),
+                Ok(last) => ensure!(
+                    self.answer == *last,
+                    "watcher {} does not have the last answer",
+                    self.index
+                ),
                 Err(error) => bail!("reading the last answer: {error:#}"),
             }
         } else if self.shared.role == Role::Pay {
@@ -313,7 +363,10 @@ impl Protocol for Socket {
 }
 
 fn rpc(method: &str, params: &Value) -> Result<Vec<u8>> {
-    frame(TEXT_FRAME, format!(r#"{{"jsonrpc":"2.0","id":1,"method":"{method}","params":{params}}}"#).as_bytes())
+    frame(
+        TEXT_FRAME,
+        format!(r#"{{"jsonrpc":"2.0","id":1,"method":"{method}","params":{params}}}"#).as_bytes(),
+    )
 }
 
 /// A client's frame, with a mask of zeros.

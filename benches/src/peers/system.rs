@@ -42,7 +42,8 @@ impl Role {
 pub(super) enum Event {
     /// The connection accepts requests, or its watch is in place.
     Ready,
-    /// The open request has succeeded. The server numbers writes consecutively, and a read returns the `number` of the last one.
+    /// The open request has succeeded. The server numbers writes consecutively, and a read returns
+    /// the `number` of the last one.
     Answer { number: u64, version: u64 },
     /// The open request has to be sent again.
     Retry,
@@ -66,10 +67,12 @@ pub(super) trait Protocol: Send {
     /// The bytes of the next request.
     fn request(&mut self) -> Result<Vec<u8>>;
 
-    /// Handles the first frame of `input` and returns the rest, or `None` if that frame is incomplete.
+    /// Handles the first frame of `input` and returns the rest, or `None` if that frame is
+    /// incomplete.
     fn receive<'a>(&mut self, input: &'a [u8], output: &mut Output) -> Result<Option<&'a [u8]>>;
 
-    /// Checks what the connection has been told against the servers' state, once the load has ended.
+    /// Checks what the connection has been told against the servers' state, once the load has
+    /// ended.
     fn check(&self) -> Result<()> {
         Ok(())
     }

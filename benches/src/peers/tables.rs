@@ -34,9 +34,17 @@ const LINES: &[(&str, Row, &[Figure])] = &[
     ("512 clients: writes a second / CPU time of one, µs", Row::Clients512, &[RATE, CPU]),
     ("equal reads: CPU time of one, µs", Row::Read, &[CPU]),
     ("reads that cannot be shared: CPU time of one, µs", Row::ReadUnshared, &[CPU]),
-    ("1,000 watchers: CPU time of a delivery, µs / % delivered", Row::Watch, &[DELIVERY_CPU, DELIVERED]),
+    (
+        "1,000 watchers: CPU time of a delivery, µs / % delivered",
+        Row::Watch,
+        &[DELIVERY_CPU, DELIVERED],
+    ),
     ("1,000 watchers: median delay, ms / memory, MB", Row::Watch, &[DELAY, MEMORY]),
-    ("10,000 watchers: CPU time of a delivery, µs / % delivered", Row::Chat, &[DELIVERY_CPU, DELIVERED]),
+    (
+        "10,000 watchers: CPU time of a delivery, µs / % delivered",
+        Row::Chat,
+        &[DELIVERY_CPU, DELIVERED],
+    ),
     ("10,000 watchers: median delay, ms / memory, MB", Row::Chat, &[DELAY, MEMORY]),
     ("100 writes a second: CPU time of one, µs", Row::Unwatched, &[CPU]),
     ("the same beside 1,000 watchers of another object", Row::Elsewhere, &[CPU]),
@@ -59,16 +67,70 @@ enum Bound {
 }
 
 const BOUNDS: &[(&str, Row, Figure, Over, Bound)] = &[
-    ("median of one client, over etcd", Row::Lone, MEDIAN, Over::Etcd, Bound::AtMost(2.0, Some(1.0))),
-    ("median at 1,000 writes a second, over etcd", Row::Steady, MEDIAN, Over::Etcd, Bound::AtMost(3.0, Some(1.0))),
-    ("writes a second of 64 clients, over etcd", Row::Clients64, RATE, Over::Etcd, Bound::AtLeast(0.8, Some(1.5))),
-    ("writes a second of 512 clients, over etcd", Row::Clients512, RATE, Over::Etcd, Bound::AtLeast(0.8, Some(1.5))),
+    (
+        "median of one client, over etcd",
+        Row::Lone,
+        MEDIAN,
+        Over::Etcd,
+        Bound::AtMost(2.0, Some(1.0)),
+    ),
+    (
+        "median at 1,000 writes a second, over etcd",
+        Row::Steady,
+        MEDIAN,
+        Over::Etcd,
+        Bound::AtMost(3.0, Some(1.0)),
+    ),
+    (
+        "writes a second of 64 clients, over etcd",
+        Row::Clients64,
+        RATE,
+        Over::Etcd,
+        Bound::AtLeast(0.8, Some(1.5)),
+    ),
+    (
+        "writes a second of 512 clients, over etcd",
+        Row::Clients512,
+        RATE,
+        Over::Etcd,
+        Bound::AtLeast(0.8, Some(1.5)),
+    ),
     ("CPU time of a read, over etcd", Row::Read, CPU, Over::Etcd, Bound::AtMost(0.2, Some(0.1))),
-    ("CPU time of a read that cannot be shared, over etcd", Row::ReadUnshared, CPU, Over::Etcd, Bound::None),
-    ("CPU time of a delivery, over etcd", Row::Watch, DELIVERY_CPU, Over::Etcd, Bound::AtMost(1.0, Some(0.5))),
-    ("delivered to 1,000 watchers, %", Row::Watch, DELIVERED, Over::One, Bound::AtLeast(100.0, None)),
-    ("median of one client, payment over write", Row::LonePay, MEDIAN, Over::Own(Row::Lone), Bound::AtMost(1.2, None)),
-    ("the same at 1,000 a second", Row::SteadyPay, MEDIAN, Over::Own(Row::Steady), Bound::AtMost(1.2, None)),
+    (
+        "CPU time of a read that cannot be shared, over etcd",
+        Row::ReadUnshared,
+        CPU,
+        Over::Etcd,
+        Bound::None,
+    ),
+    (
+        "CPU time of a delivery, over etcd",
+        Row::Watch,
+        DELIVERY_CPU,
+        Over::Etcd,
+        Bound::AtMost(1.0, Some(0.5)),
+    ),
+    (
+        "delivered to 1,000 watchers, %",
+        Row::Watch,
+        DELIVERED,
+        Over::One,
+        Bound::AtLeast(100.0, None),
+    ),
+    (
+        "median of one client, payment over write",
+        Row::LonePay,
+        MEDIAN,
+        Over::Own(Row::Lone),
+        Bound::AtMost(1.2, None),
+    ),
+    (
+        "the same at 1,000 a second",
+        Row::SteadyPay,
+        MEDIAN,
+        Over::Own(Row::Steady),
+        Bound::AtMost(1.2, None),
+    ),
     ("memory with 10,000 watchers, MB", Row::Chat, MEMORY, Over::One, Bound::AtMost(500.0, None)),
     // They should add nothing. A tenth allows for the noise between two measurements.
     (
@@ -86,10 +148,16 @@ fn runs(results: &Results, system: System, row: Row, of: Figure) -> Option<Vec<f
 
 /// The median of each figure, with a column for each system.
 pub(super) fn figures(results: &Results) -> Table {
-    let mut table = Table::new(&[""].into_iter().chain(results.keys().map(|system| system.name())).collect::<Vec<_>>());
-    for &(title, row, parts) in LINES.iter().filter(|(_, row, _)| results.values().any(|rows| rows.contains_key(row))) {
+    let mut table = Table::new(
+        &[""].into_iter().chain(results.keys().map(|system| system.name())).collect::<Vec<_>>(),
+    );
+    for &(title, row, parts) in
+        LINES.iter().filter(|(_, row, _)| results.values().any(|rows| rows.contains_key(row)))
+    {
         let cell = |system: &System| {
-            let medians = parts.iter().map(|part| Some(figure(quantile(runs(results, *system, row, *part)?, 0.5))));
+            let medians = parts
+                .iter()
+                .map(|part| Some(figure(quantile(runs(results, *system, row, *part)?, 0.5))));
             or_dash(medians.collect::<Option<Vec<_>>>(), |medians| medians.join(" / "))
         };
         table.row([title.to_owned()].into_iter().chain(results.keys().map(cell)));
@@ -97,7 +165,8 @@ pub(super) fn figures(results: &Results) -> Table {
     table
 }
 
-/// The bounds that these results can judge. Ratios are taken within each run, and their median counts.
+/// The bounds that these results can judge. Ratios are taken within each run, and their median
+/// counts.
 pub(super) fn bounds(results: &Results) -> Table {
     let mut table = Table::new(&["smt-node", "median", "runs", "bound", "goal", ""]);
     for &(title, row, of, over, bound) in BOUNDS {
@@ -108,7 +177,8 @@ pub(super) fn bounds(results: &Results) -> Table {
             Over::One => Some(vec![1.0; ours.len()]),
         };
         let Some(divisors) = divisors else { continue };
-        let ratios: Vec<f64> = ours.iter().zip(divisors).map(|(ours, divisor)| ours / divisor).collect();
+        let ratios: Vec<f64> =
+            ours.iter().zip(divisors).map(|(ours, divisor)| ours / divisor).collect();
         let each = ratios.iter().copied().map(figure).collect::<Vec<_>>().join("; ");
         let median = quantile(ratios, 0.5);
         table.row([title.to_owned(), figure(median), each].into_iter().chain(bound.judge(median)));
@@ -129,7 +199,11 @@ impl Bound {
             _ if holds(&value, &bound) => BoundVerdict::Held,
             _ => BoundVerdict::Missed,
         };
-        [format!("{sign} {bound}"), or_dash(goal, |goal| goal.to_string()), verdict.words().to_owned()]
+        [
+            format!("{sign} {bound}"),
+            or_dash(goal, |goal| goal.to_string()),
+            verdict.words().to_owned(),
+        ]
     }
 }
 
@@ -140,11 +214,18 @@ mod tests {
     #[test]
     fn the_median_of_the_ratios_within_each_run_is_judged() {
         let rows = |values: [f64; 3]| {
-            let runs = values.map(|value| Figures { median_ms: value, per_second: value, ..Figures::default() });
+            let runs = values.map(|value| Figures {
+                median_ms: value,
+                per_second: value,
+                ..Figures::default()
+            });
             BTreeMap::from([Row::Lone, Row::Steady, Row::Clients64].map(|row| (row, runs.to_vec())))
         };
-        let table = bounds(&[(System::Smt, rows([3.0, 4.0, 12.0])), (System::Etcd, rows([1.0, 4.0, 4.0]))].into());
-        let judged: Vec<_> = table.rows()[1..].iter().map(|row| (row[1].as_str(), row[5].as_str())).collect();
+        let table = bounds(
+            &[(System::Smt, rows([3.0, 4.0, 12.0])), (System::Etcd, rows([1.0, 4.0, 4.0]))].into(),
+        );
+        let judged: Vec<_> =
+            table.rows()[1..].iter().map(|row| (row[1].as_str(), row[5].as_str())).collect();
         assert_eq!(judged, [("3.00", "MISSED"), ("3.00", "held"), ("3.00", "held, goal reached")]);
     }
 }

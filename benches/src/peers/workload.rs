@@ -117,8 +117,14 @@ impl Row {
         }
     }
 
-    /// Warms up, measures for `seconds` and checks the answers. Clients and watchers are each limited to `connections_max`.
-    pub(super) fn measure(self, cluster: &dyn Cluster, seconds: f64, connections_max: u32) -> Result<Figures> {
+    /// Warms up, measures for `seconds` and checks the answers. Clients and watchers are each
+    /// limited to `connections_max`.
+    pub(super) fn measure(
+        self,
+        cluster: &dyn Cluster,
+        seconds: f64,
+        connections_max: u32,
+    ) -> Result<Figures> {
         let ports = cluster.ports()?;
         let make = |role, count: u32| cluster.clients(role, count.min(connections_max));
         let write = |role| Generator::new(make(role, 1)?, &ports)?.call();
@@ -133,7 +139,10 @@ impl Row {
             Row::Chat => {
                 // So that answers have their full length from the start.
                 (0..20).try_for_each(|_| generator.call().map(drop))?;
-                generator.connect(make(Role::WatchChat, 10_000)?, &[*ports.last().context("no ports")?])?;
+                generator.connect(
+                    make(Role::WatchChat, 10_000)?,
+                    &[*ports.last().context("no ports")?],
+                )?;
             }
             _ => {}
         }
@@ -145,10 +154,14 @@ impl Row {
         let phase = generator.run(rate, seconds, self.is_watched())?;
         let (own_cpu, cpu) = (own.seconds(), servers.seconds());
         let memory_mb = pids.iter().filter_map(|pid| memory_bytes(*pid)).sum::<u64>() as f64 / 1e6;
-        let used = cluster.budgets_used()?.into_iter().zip(budgets).map(|(after, before)| after - before);
+        let used =
+            cluster.budgets_used()?.into_iter().zip(budgets).map(|(after, before)| after - before);
         let budget_share = used.fold(0.0, f64::max) / phase.seconds;
 
-        ensure!(budget_share < 0.5, "the load has used {budget_share:.2} of a budget, which may have slowed it down");
+        ensure!(
+            budget_share < 0.5,
+            "the load has used {budget_share:.2} of a budget, which may have slowed it down"
+        );
         let calls = [warm_up.calls.as_slice(), &phase.calls].concat();
         match written {
             Some(written) => check_reads(&calls, written.number)?,
@@ -161,7 +174,8 @@ impl Row {
         );
         generator.check()?;
 
-        let latencies = || phase.calls.iter().map(|call| (call.answered - call.sent) * 1e3).collect();
+        let latencies =
+            || phase.calls.iter().map(|call| (call.answered - call.sent) * 1e3).collect();
         let delays = delays_ms(&phase);
         let (calls, deliveries) = (phase.calls.len() as f64, delays.len() as f64);
         Ok(Figures {
@@ -194,16 +208,23 @@ fn check_writes(calls: &[Call]) -> Result<()> {
     let mut numbers: Vec<u64> = calls.iter().map(|call| call.number).collect();
     numbers.sort_unstable();
     let consecutive = numbers.is_sorted_by(|a, b| a.checked_add(1) == Some(*b));
-    ensure!(consecutive, "the numbers of {} writes are not consecutive: one was lost or ran twice", numbers.len());
+    ensure!(
+        consecutive,
+        "the numbers of {} writes are not consecutive: one was lost or ran twice",
+        numbers.len()
+    );
     Ok(())
 }
 
-/// For each delivery that brought its watcher a new write, the time since the newest of them was sent.
+/// For each delivery that brought its watcher a new write, the time since the newest of them was
+/// sent.
 fn delays_ms(phase: &Phase) -> Vec<f64> {
-    let sent: BTreeMap<u64, f64> = phase.calls.iter().map(|call| (call.version, call.sent)).collect();
+    let sent: BTreeMap<u64, f64> =
+        phase.calls.iter().map(|call| (call.version, call.sent)).collect();
     let of_watcher = |deliveries: &Vec<(u64, f64)>| {
-        let newest =
-            |(version, at): &(u64, f64)| sent.range(..=version).next_back().map(|(write, sent)| (write, at - sent));
+        let newest = |(version, at): &(u64, f64)| {
+            sent.range(..=version).next_back().map(|(write, sent)| (write, at - sent))
+        };
         let mut delays: Vec<_> = deliveries.iter().filter_map(newest).collect();
         delays.dedup_by_key(|(write, _)| **write);
         delays
@@ -220,11 +241,17 @@ impl Meter {
     }
 
     fn seconds(&self) -> f64 {
-        self.0.iter().filter_map(|(pid, before)| Some(Reading::of(*pid).ok()?.cpu_since(before).as_secs_f64())).sum()
+        self.0
+            .iter()
+            .filter_map(|(pid, before)| {
+                Some(Reading::of(*pid).ok()?.cpu_since(before).as_secs_f64())
+            })
+            .sum()
     }
 }
 
-/// Shared pages are divided among their users, because PostgreSQL's many processes share most of theirs.
+/// Shared pages are divided among their users, because PostgreSQL's many processes share most of
+/// theirs.
 fn memory_bytes(pid: u32) -> Option<u64> {
     size_bytes(&std::fs::read_to_string(format!("/proc/{pid}/smaps_rollup")).ok()?, "Pss:")
 }
@@ -249,6 +276,9 @@ mod tests {
     #[test]
     fn merged_and_repeated_updates_count_as_one_delivery() {
         let deliveries = vec![vec![(9, 0.5), (10, 1.0), (11, 2.0), (20, 3.0)], vec![(25, 4.0)]];
-        assert_eq!(delays_ms(&Phase { calls: calls(&[10, 20]), deliveries, ..Phase::default() }), [1e3, 3e3, 4e3]);
+        assert_eq!(
+            delays_ms(&Phase { calls: calls(&[10, 20]), deliveries, ..Phase::default() }),
+            [1e3, 3e3, 4e3]
+        );
     }
 }

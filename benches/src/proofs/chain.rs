@@ -7,8 +7,8 @@ use smt_ledger::GenesisState;
 use smt_types::claim::{Tiling, TriangleProof};
 use smt_types::message::NodeId;
 use smt_types::{
-    Address, Amount, Bounded, Committee, Digest, Epoch, Genesis, Lamport, NetworkId, ReplicaIndex, ShardAddress,
-    SnapshotHeader,
+    Address, Amount, Bounded, Committee, Digest, Epoch, Genesis, Lamport, NetworkId, ReplicaIndex,
+    ShardAddress, SnapshotHeader,
 };
 use smt_zk::{Keys, Origin, Step, Update};
 use std::collections::BTreeMap;
@@ -37,10 +37,16 @@ impl Chain {
     pub(super) fn new(tiling: Tiling) -> Result<Chain> {
         let replica = |shard, replica| ReplicaSecrets::development(SEED, NodeId { shard, replica });
         let replicas: Vec<Vec<ReplicaSecrets>> = ShardAddress::all(tiling.level())
-            .map(|shard| (0..).take(tiling.replicas()).map(|index| replica(shard, ReplicaIndex(index))).collect())
+            .map(|shard| {
+                (0..)
+                    .take(tiling.replicas())
+                    .map(|index| replica(shard, ReplicaIndex(index)))
+                    .collect()
+            })
             .collect();
-        let committee =
-            |replicas: &Vec<ReplicaSecrets>| Bounded::truncated(replicas.iter().map(ReplicaSecrets::public).collect());
+        let committee = |replicas: &Vec<ReplicaSecrets>| {
+            Bounded::truncated(replicas.iter().map(ReplicaSecrets::public).collect())
+        };
         let genesis = Genesis::development(
             NetworkId(0x8000_0009),
             tiling.level(),
@@ -52,19 +58,26 @@ impl Chain {
         let keys = NetworkKey::of(&genesis)?.context("no key is built in for this network")?.keys;
         let origin = Origin::new(&genesis, &state, &keys);
         let shards = committees.into_iter().zip(replicas).zip(state.headers);
-        let shards = shards.map(|((committee, replicas), header)| Shard { committee, replicas, header }).collect();
+        let shards = shards
+            .map(|((committee, replicas), header)| Shard { committee, replicas, header })
+            .collect();
         Ok(Chain { keys, origin, shards, newest: BTreeMap::new() })
     }
 
-    /// The next step of a triangle, for which each of its shards signs a new header. [`Chain::accept`] its proof before the next call.
+    /// The next step of a triangle, for which each of its shards signs a new header.
+    /// [`Chain::accept`] its proof before the next call.
     pub(super) fn step(&mut self, triangle: ShardAddress) -> Result<Step> {
-        let shards = self.shards.get_mut(self.keys.tiling().indices(triangle)).context("no such triangle")?;
+        let shards = self
+            .shards
+            .get_mut(self.keys.tiling().indices(triangle))
+            .context("no such triangle")?;
         let old = shards.iter().map(|shard| shard.header.clone()).collect();
         let updates = shards.iter_mut().map(Shard::cut).collect::<Result<_>>()?;
         Ok(Step { triangle, previous: self.newest.remove(&triangle), old, updates, balanced: true })
     }
 
-    /// Keeps a proof as the predecessor of the next one. A light client checks those of the whole network.
+    /// Keeps a proof as the predecessor of the next one. A light client checks those of the whole
+    /// network.
     pub(super) fn accept(&mut self, proof: TriangleProof) -> Result<()> {
         if proof.triangle == ShardAddress::ROOT {
             let file = self.origin.proof_file(&proof).context("the sums of a proof are false")?;
@@ -77,7 +90,8 @@ impl Chain {
 }
 
 impl Shard {
-    /// Signs the next header. It has exchanged money with every sibling triangle, since what does not change costs the prover less.
+    /// Signs the next header. It has exchanged money with every sibling triangle, since what does
+    /// not change costs the prover less.
     fn cut(&mut self) -> Result<Update> {
         let header = &mut self.header;
         header.predecessor = header.digest();
@@ -90,12 +104,14 @@ impl Shard {
             entry.received = entry.sent;
         }
         let signers = (0u8..).zip(&self.replicas).take(self.committee.quorum());
-        let signatures = signers.map(|(index, secrets)| header.sign(ReplicaIndex(index), secrets)).collect();
+        let signatures =
+            signers.map(|(index, secrets)| header.sign(ReplicaIndex(index), secrets)).collect();
         Ok(Update { header: header.clone(), signatures, committee: self.committee.clone() })
     }
 }
 
-/// The network that a circuit is measured with: `shards`, or as many as one proof of this circuit covers.
+/// The network that a circuit is measured with: `shards`, or as many as one proof of this circuit
+/// covers.
 pub(super) fn tiling(circuit: &str, shards: Option<u32>) -> Result<Tiling> {
     let is_top = |tiling: &Tiling| match tiling.step_level() {
         0 => smt_verify::step_circuit(tiling.replicas()).is_some_and(|step| step.name == circuit),
@@ -103,12 +119,16 @@ pub(super) fn tiling(circuit: &str, shards: Option<u32>) -> Result<Tiling> {
         _ => false,
     };
     let largest_first = (0..=ShardAddress::MAX_LEVEL).rev();
-    let levels = largest_first.filter(|level| shards.is_none_or(|shards| shards == ShardAddress::count(*level)));
-    let mut tilings = levels.flat_map(|level| [3, 4, 9].map(|replicas| Tiling::new(level, replicas))).flatten();
+    let levels = largest_first
+        .filter(|level| shards.is_none_or(|shards| shards == ShardAddress::count(*level)));
+    let mut tilings =
+        levels.flat_map(|level| [3, 4, 9].map(|replicas| Tiling::new(level, replicas))).flatten();
     tilings.find(is_top).with_context(|| {
         let known: Vec<_> = smt_verify::CIRCUITS.iter().map(|circuit| circuit.name).collect();
         match shards.filter(|_| known.contains(&circuit)) {
-            Some(shards) => format!("one proof of '{circuit}' does not cover a network of {shards} shards"),
+            Some(shards) => {
+                format!("one proof of '{circuit}' does not cover a network of {shards} shards")
+            }
             None => format!("no key is built in for '{circuit}'; there are {}", known.join(", ")),
         }
     })

@@ -27,8 +27,10 @@ pub struct Options {
 /// Writes inputs as circom's witness programs take them.
 pub(super) fn write_inputs(file: &Path, inputs: &Inputs) -> Result<()> {
     let text = |values: &Vec<Field>| values.iter().map(Field::to_decimal).collect::<Value>();
-    let inputs: Map<String, Value> = inputs.0.iter().map(|(name, values)| ((*name).to_owned(), text(values))).collect();
-    fs::write(file, Value::Object(inputs).to_string()).with_context(|| format!("writing {}", file.display()))
+    let inputs: Map<String, Value> =
+        inputs.0.iter().map(|(name, values)| ((*name).to_owned(), text(values))).collect();
+    fs::write(file, Value::Object(inputs).to_string())
+        .with_context(|| format!("writing {}", file.display()))
 }
 
 /// Writes all files.
@@ -49,7 +51,10 @@ pub fn write(options: &Options) -> Result<()> {
     let mut chain = Chain::new(chain::tiling(STEP, None)?)?;
     let statement = chain.step(ShardAddress::ROOT)?.statement(&chain.keys)?;
     write_inputs(&out.join(format!("{STEP}.json")), &statement.inputs)?;
-    let blank = chain.origin.proof_file(&statement.with_proof(&Default::default())).context("the sums are false")?;
+    let blank = chain
+        .origin
+        .proof_file(&statement.with_proof(&Default::default()))
+        .context("the sums are false")?;
     create(&format!("{STEP}.blank"))?.write_all(&blank)?;
     ceremony::export(&key, &constraints, create(&format!("{STEP}.zkey"))?)?;
     Ok(())

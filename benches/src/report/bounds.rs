@@ -1,8 +1,9 @@
 //! The bounds for a run, in one table: the bound, the goal beyond it, and the measured value.
 //!
-//! A bound is judged only by a run that can show it ("under load" by no idle run, one shard by no run of three), and by no incomplete
-//! run. A bound that a run cannot judge is left out; one that it did not measure says so. CPU time depends too much on the
-//! processor for a fixed bound, so [`compare`](super::compare) judges it between runs.
+//! A bound is judged only by a run that can show it ("under load" by no idle run, one shard by no
+//! run of three), and by no incomplete run. A bound that a run cannot judge is left out; one that
+//! it did not measure says so. CPU time depends too much on the processor for a fixed bound, so
+//! [`compare`](super::compare) judges it between runs.
 
 use super::text::{count, figure};
 use crate::result::{Arrivals, Mode, Outcome, Soak, Verdict};
@@ -13,7 +14,8 @@ const RATE: (f64, f64) = (10_000.0, 29_000.0);
 const P99_MS: f64 = 200.0;
 /// Syncs per payment and replica under load.
 const SYNCS: f64 = 0.02;
-/// Latency of `certified` at low load, milliseconds beyond twice the calibration's sync: median and 99 %.
+/// Latency of `certified` at low load, milliseconds beyond twice the calibration's sync: median and
+/// 99 %.
 const LOW_LOAD_MS: (f64, f64) = (5.0, 50.0);
 /// Overload: offered over the maximum, certified over the maximum, seconds until it has recovered.
 const OVERLOAD: (f64, f64, f64) = (2.0, 0.8, 5.0);
@@ -21,7 +23,8 @@ const OVERLOAD: (f64, f64, f64) = (2.0, 0.8, 5.0);
 const FLOODED: f64 = 0.9;
 /// How much longer the slowest payments may take beside a prover.
 const PROVEN: f64 = 1.5;
-/// Length of a run that can show that nothing grows, seconds: ten minutes, less a margin for how windows are cut.
+/// Length of a run that can show that nothing grows, seconds: ten minutes, less a margin for how
+/// windows are cut.
 const SOAK_S: f64 = 590.0;
 /// What counts as no growth, last fifth over first fifth: memory, latency, backlog.
 const GROWTH: (f64, f64, f64) = (1.10, 1.25, 1.25);
@@ -106,14 +109,18 @@ const ROWS: [Row; 14] = [
         what: "certified p99 at that rate",
         unit: " ms",
         good: Good::AtMost,
-        limit: |run| (loaded_shard(run) && run.arrivals == Arrivals::OpenLoop).then_some((P99_MS, None)),
+        limit: |run| {
+            (loaded_shard(run) && run.arrivals == Arrivals::OpenLoop).then_some((P99_MS, None))
+        },
         measured: |run| run.latency_ms.certified.map(|latency| latency.p99),
     },
     Row {
         what: "syncs per payment and replica",
         unit: "",
         good: Good::AtMost,
-        limit: |run| (separate(run) && (under_load(run) || !run.sweep.is_empty())).then_some((SYNCS, None)),
+        limit: |run| {
+            (separate(run) && (under_load(run) || !run.sweep.is_empty())).then_some((SYNCS, None))
+        },
         measured: |run| run.fsyncs_per_payment,
     },
     Row {
@@ -150,7 +157,11 @@ const ROWS: [Row; 14] = [
         good: Good::AtMost,
         limit: |run| run.overload.as_ref().map(|_| (OVERLOAD.2, None)),
         // A network that never recovered took for ever.
-        measured: |run| run.overload.as_ref().map(|overload| overload.recovered_after_s.unwrap_or(f64::INFINITY)),
+        measured: |run| {
+            run.overload
+                .as_ref()
+                .map(|overload| overload.recovered_after_s.unwrap_or(f64::INFINITY))
+        },
     },
     Row {
         what: "beside a hostile peer: certified over without it",
@@ -165,7 +176,10 @@ const ROWS: [Row; 14] = [
         good: Good::AtMost,
         limit: |run| run.prover.as_ref().map(|_| (PROVEN, None)),
         measured: |run| {
-            let beside = run.prover.as_ref().filter(|beside| beside.proofs > 0 && beside.p99_without_ms > 0.0)?;
+            let beside = run
+                .prover
+                .as_ref()
+                .filter(|beside| beside.proofs > 0 && beside.p99_without_ms > 0.0)?;
             Some(beside.p99_ms / beside.p99_without_ms)
         },
     },
@@ -181,7 +195,9 @@ const ROWS: [Row; 14] = [
         unit: " ×",
         good: Good::AtMost,
         limit: |run| run.soak.as_ref().map(|_| (GROWTH.0, None)),
-        measured: |run| growth(run, |soak| Some((soak.rss_first_bytes? as f64, soak.rss_last_bytes? as f64))),
+        measured: |run| {
+            growth(run, |soak| Some((soak.rss_first_bytes? as f64, soak.rss_last_bytes? as f64)))
+        },
     },
     Row {
         what: "long run: certified p99, last fifth over first",
@@ -222,9 +238,16 @@ pub fn judge(run: &Outcome) -> Vec<Line> {
             Good::AtMost => "≤",
             Good::AtLeast => "≥",
         };
-        let goal = goal.map(|goal| format!(" (goal {sign} {}{})", figure(goal), row.unit)).unwrap_or_default();
-        let value =
-            |value: f64| if value.is_finite() { format!("{}{}", figure(value), row.unit) } else { "never".into() };
+        let goal = goal
+            .map(|goal| format!(" (goal {sign} {}{})", figure(goal), row.unit))
+            .unwrap_or_default();
+        let value = |value: f64| {
+            if value.is_finite() {
+                format!("{}{}", figure(value), row.unit)
+            } else {
+                "never".into()
+            }
+        };
         Some(Line {
             what: row.what,
             bound: format!("{sign} {}{}{goal}", figure(bound), row.unit),
@@ -245,7 +268,8 @@ fn sound(run: &Outcome) -> Vec<Line> {
         .filter(|(_, check)| check.verdict == Verdict::Fail)
         .map(|(name, _)| name)
         .collect();
-    let unmade = run.checks.all().into_iter().filter(|(_, check)| check.verdict == Verdict::NotMade).count();
+    let unmade =
+        run.checks.all().into_iter().filter(|(_, check)| check.verdict == Verdict::NotMade).count();
     let checks = Line {
         what: "checks after the run",
         bound: "all pass".into(),
@@ -295,7 +319,8 @@ pub fn replicas(run: &Outcome) -> Option<usize> {
 /// Payments offered a second and shard in the window.
 #[must_use]
 pub fn load(run: &Outcome) -> f64 {
-    let in_window = run.seconds.iter().filter(|second| second.at_s >= 0 && (second.at_s as f64) < run.window_s);
+    let in_window =
+        run.seconds.iter().filter(|second| second.at_s >= 0 && (second.at_s as f64) < run.window_s);
     let offered: f64 = in_window.map(|second| second.offered as f64).sum();
     if run.window_s > 0.0 { offered / run.window_s / shards(run) as f64 } else { 0.0 }
 }
@@ -308,7 +333,8 @@ fn loaded_shard(run: &Outcome) -> bool {
     separate(run) && shards(run) == 1 && under_load(run)
 }
 
-/// Offered as much as the bound asks for, or as much as the network takes. A search within a bound on latency shows neither.
+/// Offered as much as the bound asks for, or as much as the network takes. A search within a bound
+/// on latency shows neither.
 fn under_load(run: &Outcome) -> bool {
     (load(run) >= RATE.0 && run.arrivals == Arrivals::OpenLoop) || is_capacity(run)
 }
@@ -324,10 +350,13 @@ fn low_load_limit(run: &Outcome, base_ms: f64, sync_ms: Option<f64>) -> Option<L
     Some((base_ms + 2.0 * sync_ms?, None)).filter(|_| low)
 }
 
-/// The run's sync time, median and 99 % picked by `of`: the mean of the calibrations before and after.
+/// The run's sync time, median and 99 % picked by `of`: the mean of the calibrations before and
+/// after.
 fn sync_ms(run: &Outcome, of: fn(f64, f64) -> f64) -> Option<f64> {
     let calibration = run.calibration.as_ref()?;
-    let ms = |primitives: &crate::result::Primitives| of(primitives.fdatasync_p50_ms, primitives.fdatasync_p99_ms);
+    let ms = |primitives: &crate::result::Primitives| {
+        of(primitives.fdatasync_p50_ms, primitives.fdatasync_p99_ms)
+    };
     let before = ms(&calibration.before);
     Some(calibration.after.as_ref().map_or(before, |after| f64::midpoint(before, ms(after))))
 }
@@ -395,7 +424,8 @@ mod tests {
             second.offered = 100;
         }
         // The sample's syncs take 1 ms before and 2 ms after: 5 + 2 × 1.5.
-        run.latency_ms.certified = Some(Percentiles { p50: 8.0, p99: 1000.0, ..Percentiles::default() });
+        run.latency_ms.certified =
+            Some(Percentiles { p50: 8.0, p99: 1000.0, ..Percentiles::default() });
         assert_eq!(verdict(&run, "certified p50 at low"), Some(BoundVerdict::Held));
         assert_eq!(verdict(&run, "certified p99 at low"), Some(BoundVerdict::Missed));
         assert_eq!(verdict(&run, "certified payments"), None);
@@ -412,12 +442,22 @@ mod tests {
         run.overload = None;
         run.flood = Some(Flood { ratio: 0.89, ..Flood::default() });
         assert_eq!(verdict(&run, "beside a hostile peer"), Some(BoundVerdict::Missed));
-        let beside = BesideProver { p99_without_ms: 10.0, p99_ms: 15.1, proofs: 1, ..BesideProver::default() };
+        let beside = BesideProver {
+            p99_without_ms: 10.0,
+            p99_ms: 15.1,
+            proofs: 1,
+            ..BesideProver::default()
+        };
         run.prover = Some(beside.clone());
         assert_eq!(verdict(&run, "beside a prover"), Some(BoundVerdict::Missed));
         run.prover = Some(BesideProver { proofs: 0, ..beside });
         assert_eq!(verdict(&run, "beside a prover"), Some(BoundVerdict::NotMeasured));
-        run.soak = Some(Soak { duration_s: 600.0, p99_first_ms: 10.0, p99_last_ms: 20.0, ..Soak::default() });
+        run.soak = Some(Soak {
+            duration_s: 600.0,
+            p99_first_ms: 10.0,
+            p99_last_ms: 20.0,
+            ..Soak::default()
+        });
         assert_eq!(verdict(&run, "long run: certified p99"), Some(BoundVerdict::Missed));
         assert_eq!(verdict(&run, "long run: in flight"), Some(BoundVerdict::Held));
         assert_eq!(verdict(&run, "long run: memory"), Some(BoundVerdict::NotMeasured));

@@ -1,7 +1,8 @@
 //! Two runs beside each other, or the median over pairs of them.
 //!
-//! Only ratios are shown as findings, since a shared machine changes from hour to hour: pairs are run in alternation, and the median of
-//! their ratios does not care for one that a neighbour spoilt. Runs of different kinds are refused.
+//! Only ratios are shown as findings, since a shared machine changes from hour to hour: pairs are
+//! run in alternation, and the median of their ratios does not care for one that a neighbour
+//! spoilt. Runs of different kinds are refused.
 
 use super::text::{Table, figure, or_dash};
 use super::{bounds, summary};
@@ -23,7 +24,8 @@ const INDIFFERENT: [&str; 1] = ["state"];
 /// A figure of a run that has a ratio.
 type Figure = (&'static str, fn(&Outcome) -> Option<f64>);
 
-const PAYMENT_CPU: Figure = ("CPU µs per payment in full batches", |run| run.costs.as_ref()?.payment_cpu_us);
+const PAYMENT_CPU: Figure =
+    ("CPU µs per payment in full batches", |run| run.costs.as_ref()?.payment_cpu_us);
 
 const FIGURES: [Figure; 13] = [
     PAYMENT_CPU,
@@ -46,7 +48,8 @@ const FIGURES: [Figure; 13] = [
 pub struct Comparison {
     /// How many pairs.
     pub pairs: usize,
-    /// Name, median of the first runs, median of the second runs, median of the ratios second over first.
+    /// Name, median of the first runs, median of the second runs, median of the ratios second over
+    /// first.
     pub rows: Vec<(&'static str, f64, f64, f64)>,
     /// Parameters that differ: name, first, second.
     pub differences: Vec<(String, String, String)>,
@@ -97,7 +100,8 @@ impl Comparison {
         } else {
             format!("medians of {} pairs of runs", self.pairs)
         };
-        let mut parts: Vec<String> = self.warnings.iter().map(|warning| format!("!! {warning}")).collect();
+        let mut parts: Vec<String> =
+            self.warnings.iter().map(|warning| format!("!! {warning}")).collect();
         let mut differences = Table::new(&["parameter", "first", "second"]).of_words();
         for (name, first, second) in &self.differences {
             differences.row([name, first, second]);
@@ -107,7 +111,12 @@ impl Comparison {
         }
         let mut figures = Table::new(&[&pairs, "first", "second", "second / first"]);
         for (name, first, second, ratio) in &self.rows {
-            figures.row([(*name).to_owned(), figure(*first), figure(*second), format!("{ratio:.3} ×")]);
+            figures.row([
+                (*name).to_owned(),
+                figure(*first),
+                figure(*second),
+                format!("{ratio:.3} ×"),
+            ]);
         }
         parts.push(figures.text().trim_end().to_owned());
         parts.extend(self.cross_shard.clone());
@@ -116,7 +125,10 @@ impl Comparison {
 }
 
 /// The medians of one figure, if all runs have it.
-fn row(&(name, of): &Figure, pairs: &[(Outcome, Outcome)]) -> Option<(&'static str, f64, f64, f64)> {
+fn row(
+    &(name, of): &Figure,
+    pairs: &[(Outcome, Outcome)],
+) -> Option<(&'static str, f64, f64, f64)> {
     let values = |pick: fn(&(Outcome, Outcome)) -> &Outcome| {
         pairs.iter().map(|pair| of(pick(pair))).collect::<Option<Vec<f64>>>()
     };
@@ -143,9 +155,16 @@ fn differences(pairs: &[(Outcome, Outcome)]) -> Vec<(String, String, String)> {
     let names: BTreeSet<&String> = runs.flat_map(|run| run.parameters.keys()).collect();
     let side = |name: &String, pick: fn(&(Outcome, Outcome)) -> &Outcome| {
         let value = |pair| pick(pair).parameters.get(name).map_or("–", String::as_str);
-        pairs.iter().map(value).collect::<BTreeSet<&str>>().into_iter().collect::<Vec<_>>().join(", ")
+        pairs
+            .iter()
+            .map(value)
+            .collect::<BTreeSet<&str>>()
+            .into_iter()
+            .collect::<Vec<_>>()
+            .join(", ")
     };
-    let difference = |name: &String| (name.clone(), side(name, |pair| &pair.0), side(name, |pair| &pair.1));
+    let difference =
+        |name: &String| (name.clone(), side(name, |pair| &pair.0), side(name, |pair| &pair.1));
     let names = names.into_iter().filter(|name| !INDIFFERENT.contains(&name.as_str()));
     names.map(difference).filter(|(_, first, second)| first != second).collect()
 }
@@ -153,22 +172,29 @@ fn differences(pairs: &[(Outcome, Outcome)]) -> Vec<(String, String, String)> {
 fn warnings(pairs: &[(Outcome, Outcome)], differences: &[(String, String, String)]) -> Vec<String> {
     let mut warnings = Vec::new();
     let runs = || pairs.iter().flat_map(|(first, second)| [first, second]);
-    let several = |of: fn(&Outcome) -> String| runs().map(of).collect::<BTreeSet<String>>().len() > 1;
+    let several =
+        |of: fn(&Outcome) -> String| runs().map(of).collect::<BTreeSet<String>>().len() > 1;
     if several(|run| format!("{:?}", run.machine)) {
         warnings.push("The runs are from different machines.".to_owned());
     }
     if several(|run| run.commit.clone()) && !differences.is_empty() {
-        warnings.push("Both code and parameters differ: a ratio cannot be put down to either.".to_owned());
+        warnings.push(
+            "Both code and parameters differ: a ratio cannot be put down to either.".to_owned(),
+        );
     }
     if runs().any(|run| run.costs.is_none()) {
-        warnings.push("CPU time is compared only in full batches, which `tps --costs` measures.".to_owned());
+        warnings.push(
+            "CPU time is compared only in full batches, which `tps --costs` measures.".to_owned(),
+        );
     }
     let limited = runs().filter(|run| run.generator_limited).count();
     if limited > 0 {
         warnings.push(format!("In {limited} runs the load generator was the limit."));
     }
     let unsound = runs()
-        .filter(|run| run.checks.all().iter().any(|(_, check)| check.verdict == crate::result::Verdict::Fail))
+        .filter(|run| {
+            run.checks.all().iter().any(|(_, check)| check.verdict == crate::result::Verdict::Fail)
+        })
         .count();
     if unsound > 0 {
         warnings.push(format!("In {unsound} runs a check failed."));
@@ -177,11 +203,16 @@ fn warnings(pairs: &[(Outcome, Outcome)], differences: &[(String, String, String
 }
 
 /// Judged if the second runs have cross-shard traffic, the first none, and nothing else differs.
-fn cross_shard(pairs: &[(Outcome, Outcome)], differences: &[(String, String, String)]) -> Option<String> {
+fn cross_shard(
+    pairs: &[(Outcome, Outcome)],
+    differences: &[(String, String, String)],
+) -> Option<String> {
     let [(name, _, _)] = differences else { return None };
-    let fits =
-        |(first, second): &(Outcome, Outcome)| bounds::shards(first) == SHARDS && bounds::shards(second) == SHARDS;
-    let none_in_first = pairs.iter().all(|pair| pair.0.counts.cross_shard == 0 && pair.1.counts.cross_shard > 0);
+    let fits = |(first, second): &(Outcome, Outcome)| {
+        bounds::shards(first) == SHARDS && bounds::shards(second) == SHARDS
+    };
+    let none_in_first =
+        pairs.iter().all(|pair| pair.0.counts.cross_shard == 0 && pair.1.counts.cross_shard > 0);
     if name != CROSS_SHARE || !none_in_first || !pairs.iter().all(fits) {
         return None;
     }
@@ -199,7 +230,8 @@ fn cross_shard(pairs: &[(Outcome, Outcome)], differences: &[(String, String, Str
     };
     let measured = or_dash(ratio, |ratio| format!("{ratio:.3}"));
     Some(format!(
-        "CPU per payment in full batches, with cross-shard traffic over without: {measured}; bound ≤ {:.2}, goal ≤ {:.2}: {verdict}{few}",
+        "CPU per payment in full batches, with cross-shard traffic over without: {measured}; \
+         bound ≤ {:.2}, goal ≤ {:.2}: {verdict}{few}",
         CROSS_SHARD.0, CROSS_SHARD.1
     ))
 }
@@ -224,7 +256,10 @@ mod tests {
         let pairs: Vec<_> = [1.04, 1.30, 1.07, 1.02, 1.09].map(pair).into();
         let comparison = compare(&pairs).unwrap();
         assert!(comparison.warnings.is_empty(), "{comparison:?}");
-        assert_eq!(comparison.differences, [(CROSS_SHARE.to_owned(), "0".to_owned(), "0.5".to_owned())]);
+        assert_eq!(
+            comparison.differences,
+            [(CROSS_SHARE.to_owned(), "0".to_owned(), "0.5".to_owned())]
+        );
         let said = comparison.cross_shard.clone().unwrap();
         assert!(said.contains("1.070") && said.ends_with(": held"), "{said}");
         assert!(comparison.text().contains("1.070 ×"), "{}", comparison.text());
@@ -248,7 +283,9 @@ mod tests {
     fn other_kinds_and_incomplete_runs_are_refused() {
         let (first, mut second) = pair(1.0);
         second.mode = Mode::Process;
-        assert!(compare(&[(first.clone(), second)]).unwrap_err().to_string().contains("not comparable"));
+        assert!(
+            compare(&[(first.clone(), second)]).unwrap_err().to_string().contains("not comparable")
+        );
         let (_, mut second) = pair(1.0);
         second.complete = false;
         assert!(compare(&[(first, second)]).is_err());
@@ -261,7 +298,9 @@ mod tests {
         first.costs = None;
         let text = compare(&[(first, second)]).unwrap().text();
         assert!(
-            text.contains("`tps --costs`") && text.contains("not measured") && !text.contains("per batch"),
+            text.contains("`tps --costs`")
+                && text.contains("not measured")
+                && !text.contains("per batch"),
             "{text}"
         );
     }

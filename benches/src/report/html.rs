@@ -1,4 +1,5 @@
-//! One page of a run: nothing is fetched, nothing runs, so that it can be kept with the results and opened in ten years.
+//! One page of a run: nothing is fetched, nothing runs, so that it can be kept with the results and
+//! opened in ten years.
 
 use super::plot::{Axis, Plot, Series, Spacing, bars, escape};
 use super::text::{Table, figure, or_dash, percent};
@@ -11,9 +12,10 @@ use std::fmt::Write;
 pub fn page(run: &Outcome) -> String {
     let title = escape(&summary::title(run));
     let mut page = Page(format!(
-        "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
-        <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n<title>{title}</title>\n\
-        <style>\n{}</style>\n</head>\n<body>\n<h1>{title}</h1>\n",
+        "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n<meta \
+         name=\"viewport\" content=\"width=device-width, \
+         initial-scale=1\">\n<title>{title}</title>\n<style>\n{}</style>\n</head>\n<body>\\
+         n<h1>{title}</h1>\n",
         include_str!("page.css")
     ));
     run.limit.iter().for_each(|limit| page.paragraph("limit", &limit.text));
@@ -30,7 +32,10 @@ pub fn page(run: &Outcome) -> String {
     }
     page.section("Throughput over time", "");
     page.figures(over_time(run));
-    page.section("Latency", "From the intended send time to when another replica than the gateway told of it.");
+    page.section(
+        "Latency",
+        "From the intended send time to when another replica than the gateway told of it.",
+    );
     page.figures(vec![distributions(run)]);
     page.table(&summary::latencies(run));
     if !run.sweep.is_empty() {
@@ -43,8 +48,10 @@ pub fn page(run: &Outcome) -> String {
     }
     page.section("CPU time", "");
     let (stages, payment_us) = summary::stage_shares(run);
-    let parts: Vec<(String, f64, String)> =
-        stages.iter().map(|stage| (stage.name.clone(), stage.share, stage_text(payment_us, stage.share))).collect();
+    let parts: Vec<(String, f64, String)> = stages
+        .iter()
+        .map(|stage| (stage.name.clone(), stage.share, stage_text(payment_us, stage.share)))
+        .collect();
     page.figures(vec![bars("share of the replicas' CPU by stage", &parts)]);
     page.table(&summary::stage_cpu(run));
     page.table(&summary::processes(run));
@@ -92,7 +99,11 @@ impl Page {
     fn tiles(&mut self, tiles: &[(&str, String)]) {
         self.put(format_args!("<div class=\"tiles\">"));
         for (name, value) in tiles {
-            self.put(format_args!("<div class=\"tile\"><b>{}</b>{}</div>", escape(value), escape(name)));
+            self.put(format_args!(
+                "<div class=\"tile\"><b>{}</b>{}</div>",
+                escape(value),
+                escape(name)
+            ));
         }
         self.put(format_args!("</div>\n"));
     }
@@ -117,11 +128,14 @@ impl Page {
             if table.is_words() { " class=\"words\"" } else { "" }
         ));
         if let Some(head) = head {
-            let cells: String = head.iter().map(|cell| format!("<th>{}</th>", escape(cell))).collect();
+            let cells: String =
+                head.iter().map(|cell| format!("<th>{}</th>", escape(cell))).collect();
             self.put(format_args!("<tr>{cells}</tr>\n"));
         }
         for row in rows {
-            let cell = |(index, cell): (usize, &String)| format!("<td{}>{}</td>", class(index, cell), escape(cell));
+            let cell = |(index, cell): (usize, &String)| {
+                format!("<td{}>{}</td>", class(index, cell), escape(cell))
+            };
             let cells: String = row.iter().enumerate().map(cell).collect();
             self.put(format_args!("<tr>{cells}</tr>\n"));
         }
@@ -142,7 +156,11 @@ fn class(index: usize, cell: &str) -> &'static str {
 }
 
 fn tiles(run: &Outcome) -> Vec<(&'static str, String)> {
-    let rate = if bounds::shards(run) == 1 { "certified a second" } else { "certified a second and shard" };
+    let rate = if bounds::shards(run) == 1 {
+        "certified a second"
+    } else {
+        "certified a second and shard"
+    };
     let ms = |of: fn(&crate::result::Percentiles) -> f64| {
         or_dash(run.latency_ms.certified.as_ref(), |latency| format!("{} ms", figure(of(latency))))
     };
@@ -152,7 +170,9 @@ fn tiles(run: &Outcome) -> Vec<(&'static str, String)> {
         ("certified, p99", ms(|latency| latency.p99)),
     ];
     let payment_us = run.costs.as_ref().and_then(|costs| costs.payment_cpu_us);
-    tiles.extend(payment_us.map(|cpu| ("CPU per payment in full batches", format!("{} µs", figure(cpu)))));
+    tiles.extend(
+        payment_us.map(|cpu| ("CPU per payment in full batches", format!("{} µs", figure(cpu)))),
+    );
     tiles.extend(run.calls.as_ref().map(|calls| ("calls a second", figure(calls.per_second))));
     tiles
 }
@@ -165,30 +185,36 @@ fn stage_text(payment_us: Option<f64>, share: f64) -> String {
 /// Rates, latency, and what fills up, second by second. With several shards, means per shard.
 fn over_time(run: &Outcome) -> Vec<Option<String>> {
     let shards = bounds::shards(run) as f64;
-    let line = |name: &str, colour: usize, dashed: bool, of: &dyn Fn(&Second) -> Option<f64>| Series {
-        name: name.to_owned(),
-        colour,
-        points: run.seconds.iter().filter_map(|second| Some((second.at_s as f64 + 0.5, of(second)?))).collect(),
-        dashed,
-        marked: false,
-    };
+    let line =
+        |name: &str, colour: usize, dashed: bool, of: &dyn Fn(&Second) -> Option<f64>| Series {
+            name: name.to_owned(),
+            colour,
+            points: run
+                .seconds
+                .iter()
+                .filter_map(|second| Some((second.at_s as f64 + 0.5, of(second)?)))
+                .collect(),
+            dashed,
+            marked: false,
+        };
     // A second's point lies in its middle.
     let from = run.seconds.first().map_or(0.0, |second| second.at_s as f64 + 0.5);
     let to = run.seconds.last().map_or(0.0, |second| second.at_s as f64 + 0.5);
     let shaded = [(from, 0.0, "warm-up"), (run.window_s, to, "after")];
-    let plot = |title: &str, height: f64, label: &'static str, spacing: Spacing, series: Vec<Series>| {
-        let plot = Plot {
-            title: title.to_owned(),
-            x: Axis { label: "seconds of the measured window", spacing: Spacing::Linear },
-            y: Axis { label, spacing },
-            series: series.into_iter().filter(|series| !series.points.is_empty()).collect(),
-            shaded: shaded.iter().copied().filter(|(from, to, _)| from < to).collect(),
-            span: Some((from, to)),
-            height,
-            level: None,
+    let plot =
+        |title: &str, height: f64, label: &'static str, spacing: Spacing, series: Vec<Series>| {
+            let plot = Plot {
+                title: title.to_owned(),
+                x: Axis { label: "seconds of the measured window", spacing: Spacing::Linear },
+                y: Axis { label, spacing },
+                series: series.into_iter().filter(|series| !series.points.is_empty()).collect(),
+                shaded: shaded.iter().copied().filter(|(from, to, _)| from < to).collect(),
+                span: Some((from, to)),
+                height,
+                level: None,
+            };
+            plot.svg()
         };
-        plot.svg()
-    };
     let rate = if shards > 1.0 { "payments/s, mean of one shard" } else { "payments/s" };
     let refused = run.seconds.iter().any(|second| second.refused > 0);
     let mut rates = vec![
@@ -197,7 +223,8 @@ fn over_time(run: &Outcome) -> Vec<Option<String>> {
         line("final", 1, false, &|second| Some(second.r#final as f64 / shards)),
     ];
     if refused {
-        rates.push(line("refused for now", 2, true, &|second| Some(second.refused as f64 / shards)));
+        rates
+            .push(line("refused for now", 2, true, &|second| Some(second.refused as f64 / shards)));
     }
     let mebibytes = |bytes: u64| bytes as f64 / f64::from(1 << 20);
     vec![
@@ -241,7 +268,11 @@ fn distributions(run: &Outcome) -> Option<String> {
     let series = run.distributions.iter().enumerate().map(|(colour, distribution)| Series {
         name: distribution.stage.clone(),
         colour: colour % 4,
-        points: distribution.points.iter().map(|point| (point.latency_ms, point.share * 100.0)).collect(),
+        points: distribution
+            .points
+            .iter()
+            .map(|point| (point.latency_ms, point.share * 100.0))
+            .collect(),
         dashed: false,
         marked: false,
     });
@@ -258,7 +289,8 @@ fn distributions(run: &Outcome) -> Option<String> {
     plot.svg()
 }
 
-/// Latency of the rates tried, against what was certified at each: a line that turns up, and back where a network collapses.
+/// Latency of the rates tried, against what was certified at each: a line that turns up, and back
+/// where a network collapses.
 fn load_curve(run: &Outcome) -> Option<String> {
     let mut sweep = run.sweep.clone();
     sweep.sort_by(|a, b| a.rate.total_cmp(&b.rate));
@@ -297,7 +329,8 @@ mod tests {
         }
         for element in ["table", "svg", "figure", "p", "h2", "td", "div"] {
             let (opened, closed) = (format!("<{element}"), format!("</{element}>"));
-            let opened = page.matches(&format!("{opened}>")).count() + page.matches(&format!("{opened} ")).count();
+            let opened = page.matches(&format!("{opened}>")).count()
+                + page.matches(&format!("{opened} ")).count();
             assert_eq!(opened, page.matches(&closed).count(), "{element}");
         }
         assert_eq!(page.matches("<svg").count(), 8);
@@ -308,7 +341,11 @@ mod tests {
     fn the_kind_of_run_is_in_the_title_and_shards_are_not_added_up() {
         let run = sample::three_shards();
         let page = page(&run);
-        assert!(page.contains("<title>smt-bench tps: separate processes on loopback, open loop</title>"));
+        assert!(
+            page.contains(
+                "<title>smt-bench tps: separate processes on loopback, open loop</title>"
+            )
+        );
         assert!(page.contains("the mean of 3 shards that share this machine"));
         let sum: f64 = run.certified_per_second_by_shard.iter().sum();
         assert!(!page.contains(&figure(sum)));

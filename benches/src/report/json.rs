@@ -1,5 +1,5 @@
-//! The file for programs: the outcome, field by field, in the order of its declaration and with sorted maps, so that two files can be
-//! compared line by line.
+//! The file for programs: the outcome, field by field, in the order of its declaration and with
+//! sorted maps, so that two files can be compared line by line.
 
 use crate::result::{FORMAT, Outcome};
 use anyhow::{Context, Result, ensure};
@@ -13,7 +13,8 @@ const FILE_BYTES_MAX: u64 = 64 << 20;
 /// The file's text.
 ///
 /// # Errors
-/// If a figure is no number: JSON has no way to write it, and no reader would take what is written instead.
+/// If a figure is no number: JSON has no way to write it, and no reader would take what is written
+/// instead.
 pub fn write(outcome: &Outcome) -> Result<String> {
     let mut text = serde_json::to_string_pretty(outcome).context("writing the outcome")?;
     read(&text).context("the outcome holds a figure that is not a number")?;
@@ -31,7 +32,11 @@ pub fn read(text: &str) -> Result<Outcome> {
         format: u32,
     }
     let head: Head = serde_json::from_str(text).context("this is no outcome of a run")?;
-    ensure!(head.format == FORMAT, "the file has format {}, this program reads {FORMAT}", head.format);
+    ensure!(
+        head.format == FORMAT,
+        "the file has format {}, this program reads {FORMAT}",
+        head.format
+    );
     serde_json::from_str(text).context("this is no outcome of a run")
 }
 
@@ -40,19 +45,27 @@ pub fn read(text: &str) -> Result<Outcome> {
 /// # Errors
 /// As [`read`], and if there is no such file or it is too long.
 pub fn load(path: &Path) -> Result<Outcome> {
-    let length = std::fs::metadata(path).with_context(|| format!("looking at {}", path.display()))?.len();
-    ensure!(length <= FILE_BYTES_MAX, "{} has {length} bytes, at most {FILE_BYTES_MAX} are read", path.display());
-    let text = std::fs::read_to_string(path).with_context(|| format!("reading {}", path.display()))?;
+    let length =
+        std::fs::metadata(path).with_context(|| format!("looking at {}", path.display()))?.len();
+    ensure!(
+        length <= FILE_BYTES_MAX,
+        "{} has {length} bytes, at most {FILE_BYTES_MAX} are read",
+        path.display()
+    );
+    let text =
+        std::fs::read_to_string(path).with_context(|| format!("reading {}", path.display()))?;
     read(&text).with_context(|| format!("reading {}", path.display()))
 }
 
-/// Puts `text` at `path`, whole or not at all: a run that is stopped meanwhile leaves the former file.
+/// Puts `text` at `path`, whole or not at all: a run that is stopped meanwhile leaves the former
+/// file.
 ///
 /// # Errors
 /// If the directory cannot be written.
 pub fn save(path: &Path, text: &str) -> Result<()> {
     let context = || format!("writing {}", path.display());
-    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let directory =
+        path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let mut file = tempfile::NamedTempFile::new_in(directory).with_context(context)?;
     file.write_all(text.as_bytes()).with_context(context)?;
     // Only the owner may read a temporary file; a report has the permissions of other files.

@@ -1,4 +1,5 @@
-//! Joins the results of the generators of one run. Rates and counts add up, and percentiles come from the sum of the histograms.
+//! Joins the results of the generators of one run. Rates and counts add up, and percentiles come
+//! from the sum of the histograms.
 
 use anyhow::{Context, Result, bail, ensure};
 use serde::Serialize;
@@ -12,7 +13,8 @@ use crate::load::report::enter_latencies;
 use crate::load::schedule::to_f64;
 use crate::result::{Checks, Outcome, PartRecord};
 
-/// The share of the window in which all generators must have measured. Otherwise the sum of their rates was never offered.
+/// The share of the window in which all generators must have measured. Otherwise the sum of their
+/// rates was never offered.
 const OVERLAP: f64 = 0.9;
 /// Parameters in which the parts of a run may differ.
 const OWN: [&str; 5] = ["part", "endpoints", "network", "state", "subscription_gaps"];
@@ -38,11 +40,18 @@ pub fn merge(parts: &[(String, Outcome)]) -> Result<Outcome> {
     }
     enter_latencies(&mut all, &figures);
     all.calls.iter_mut().for_each(|all| all.latency_ms = percentiles(&calls));
-    let Checks { accounting, conservation, equal_roots, receipts_checked, balances } = &mut all.checks;
-    for (index, check) in [accounting, conservation, equal_roots, receipts_checked, balances].into_iter().enumerate() {
-        let each = parts.iter().filter_map(|(name, run)| Some((name, run.checks.all().get(index)?.1)));
+    let Checks { accounting, conservation, equal_roots, receipts_checked, balances } =
+        &mut all.checks;
+    for (index, check) in
+        [accounting, conservation, equal_roots, receipts_checked, balances].into_iter().enumerate()
+    {
+        let each =
+            parts.iter().filter_map(|(name, run)| Some((name, run.checks.all().get(index)?.1)));
         check.verdict = each.clone().map(|(_, part)| part.verdict).max().unwrap_or_default();
-        check.text = each.map(|(name, part)| format!("{name}: {}", part.text)).collect::<Vec<_>>().join("; ");
+        check.text = each
+            .map(|(name, part)| format!("{name}: {}", part.text))
+            .collect::<Vec<_>>()
+            .join("; ");
     }
     all.limit = Some(limit::find(&all));
     Ok(all)
@@ -53,35 +62,61 @@ fn check(parts: &[(String, Outcome)]) -> Result<Vec<&PartRecord>> {
     let mut records: Vec<&PartRecord> = Vec::new();
     let (first_name, first) = parts.first().context("nothing to merge")?;
     for (name, run) in parts {
-        ensure!(run.complete, "{name} is not complete: {}", run.stopped.as_deref().unwrap_or("no reason is given"));
-        let record = run.part.as_ref().with_context(|| format!("{name} is not the result of a run with --part"))?;
+        ensure!(
+            run.complete,
+            "{name} is not complete: {}",
+            run.stopped.as_deref().unwrap_or("no reason is given")
+        );
+        let record = run
+            .part
+            .as_ref()
+            .with_context(|| format!("{name} is not the result of a run with --part"))?;
         let (number, of) = (record.part.number, record.part.of);
-        ensure!(usize::try_from(of) == Ok(parts.len()), "{name} is part {number} of {of}, so merge needs {of} files");
-        ensure!(records.iter().all(|other| other.part != record.part), "part {number} is given twice");
+        ensure!(
+            usize::try_from(of) == Ok(parts.len()),
+            "{name} is part {number} of {of}, so merge needs {of} files"
+        );
+        ensure!(
+            records.iter().all(|other| other.part != record.part),
+            "part {number} is given twice"
+        );
         let is_alike = records.first().is_none_or(|first| first.accounts == record.accounts);
         ensure!(is_alike, "{name} and {first_name} come from different networks or keys");
-        for flag in run.parameters.keys().chain(first.parameters.keys()).filter(|flag| !OWN.contains(&flag.as_str())) {
-            let [ours, theirs] = [run, first].map(|run| run.parameters.get(flag).map_or("not set", String::as_str));
-            ensure!(ours == theirs, "--{} is {ours} in {name}, but {theirs} in {first_name}", flag.replace('_', "-"));
+        for flag in run
+            .parameters
+            .keys()
+            .chain(first.parameters.keys())
+            .filter(|flag| !OWN.contains(&flag.as_str()))
+        {
+            let [ours, theirs] =
+                [run, first].map(|run| run.parameters.get(flag).map_or("not set", String::as_str));
+            ensure!(
+                ours == theirs,
+                "--{} is {ours} in {name}, but {theirs} in {first_name}",
+                flag.replace('_', "-")
+            );
         }
         records.push(record);
     }
     let starts = || records.iter().map(|record| record.window_unix_ms);
-    let apart_s = to_f64(starts().max().unwrap_or(0).saturating_sub(starts().min().unwrap_or(0))) / 1e3;
+    let apart_s =
+        to_f64(starts().max().unwrap_or(0).saturating_sub(starts().min().unwrap_or(0))) / 1e3;
     ensure!(
         apart_s <= (1.0 - OVERLAP) * first.window_s,
-        "the parts did not measure at the same time: their windows of {} s began {} s apart. If they are of one run, synchronise the \
-         generators' clocks or raise --duration",
+        "the parts did not measure at the same time: their windows of {} s began {} s apart. If \
+         they are of one run, synchronise the generators' clocks or raise --duration",
         figure(first.window_s),
         figure(apart_s)
     );
     Ok(records)
 }
 
-/// Adds a part, apart from its latencies and checks. Where figures do not add up, the worst one counts.
+/// Adds a part, apart from its latencies and checks. Where figures do not add up, the worst one
+/// counts.
 fn add(all: &mut Outcome, run: &Outcome) -> Result<()> {
     all.certified_per_second += run.certified_per_second;
-    all.certified_per_second_by_shard = sum(&all.certified_per_second_by_shard, &run.certified_per_second_by_shard)?;
+    all.certified_per_second_by_shard =
+        sum(&all.certified_per_second_by_shard, &run.certified_per_second_by_shard)?;
     all.counts = sum(&all.counts, &run.counts)?;
     all.calls = sum(&all.calls, &run.calls)?;
     all.conflicts = all.conflicts.max(run.conflicts);
@@ -92,13 +127,17 @@ fn add(all: &mut Outcome, run: &Outcome) -> Result<()> {
     }
     for (second, other) in all.seconds.iter_mut().zip(&run.seconds) {
         let (at_s, p99) = (second.at_s, highest(second.certified_p99_ms, other.certified_p99_ms));
-        let (late, stolen) =
-            (second.generator_late_s.max(other.generator_late_s), highest(second.stolen_cores, other.stolen_cores));
+        let (late, stolen) = (
+            second.generator_late_s.max(other.generator_late_s),
+            highest(second.stolen_cores, other.stolen_cores),
+        );
         *second = sum(second, other)?;
         (second.at_s, second.certified_p99_ms, second.generator_late_s, second.stolen_cores) =
             (at_s, p99, late, stolen);
     }
-    if (run.generator_limited, run.generator.lag_p99_ms) > (all.generator_limited, all.generator.lag_p99_ms) {
+    if (run.generator_limited, run.generator.lag_p99_ms)
+        > (all.generator_limited, all.generator.lag_p99_ms)
+    {
         (all.generator_limited, all.generator) = (run.generator_limited, run.generator.clone());
         all.generator_reason.clone_from(&run.generator_reason);
     }
@@ -114,11 +153,15 @@ fn sum<T: Serialize + DeserializeOwned>(a: &T, b: &T) -> Result<T> {
     fn add(sum: &mut Value, more: Value) {
         match (sum, more) {
             (Value::Object(sum), Value::Object(more)) => {
-                more.into_iter().for_each(|(name, more)| add(sum.entry(name).or_insert(Value::Null), more));
+                more.into_iter()
+                    .for_each(|(name, more)| add(sum.entry(name).or_insert(Value::Null), more));
             }
-            (Value::Array(sum), Value::Array(more)) => sum.iter_mut().zip(more).for_each(|(sum, more)| add(sum, more)),
+            (Value::Array(sum), Value::Array(more)) => {
+                sum.iter_mut().zip(more).for_each(|(sum, more)| add(sum, more))
+            }
             (sum @ Value::Null, more) => *sum = more,
-            (sum, more) => match (sum.as_i64().zip(more.as_i64()), sum.as_f64().zip(more.as_f64())) {
+            (sum, more) => match (sum.as_i64().zip(more.as_i64()), sum.as_f64().zip(more.as_f64()))
+            {
                 (Some((a, b)), _) => *sum = a.saturating_add(b).into(),
                 (None, Some((a, b))) => *sum = (a + b).into(),
                 (None, None) => {}
@@ -159,13 +202,19 @@ mod tests {
         parts[1].1.counts.refusals.insert("timeout".into(), 3);
         parts[1].1.checks.balances.verdict = Verdict::Fail;
         let all = merge(&parts).unwrap();
-        assert_eq!((all.certified_per_second, all.certified_per_second_by_shard[0]), (20_920.0, 20_920.0));
+        assert_eq!(
+            (all.certified_per_second, all.certified_per_second_by_shard[0]),
+            (20_920.0, 20_920.0)
+        );
         let latency = all.latency_ms.certified.unwrap();
         assert_eq!((latency.count, latency.p50, latency.p99), (1_000, 1.0, 2.0));
         assert!(all.counts.add_up() && all.counts.offered == 1_470_000);
         assert_eq!(all.counts.refusals, [("busy".into(), 24), ("timeout".into(), 3)].into());
         assert_eq!((all.seconds[0].at_s, all.seconds[0].offered), (-10, 21_000));
-        assert_eq!((all.checks.balances.verdict, all.checks.accounting.verdict), (Verdict::Fail, Verdict::Pass));
+        assert_eq!(
+            (all.checks.balances.verdict, all.checks.accounting.verdict),
+            (Verdict::Fail, Verdict::Pass)
+        );
         let text = &parts[0].1.checks.accounting.text;
         assert_eq!(all.checks.accounting.text, format!("1.json: {text}; 2.json: {text}"));
     }
@@ -180,10 +229,18 @@ mod tests {
         assert!(refusal(|run| run.part = None).contains("--part"));
         assert!(refusal(|run| run.complete = false).contains("not complete"));
         assert!(refusal(|run| run.part.as_mut().unwrap().part.number = 1).contains("twice"));
-        assert!(refusal(|run| run.part.as_mut().unwrap().accounts.clear()).contains("networks or keys"));
-        assert!(refusal(|run| run.part.as_mut().unwrap().window_unix_ms = 8_000).contains("7.00 s apart"));
+        assert!(
+            refusal(|run| run.part.as_mut().unwrap().accounts.clear()).contains("networks or keys")
+        );
+        assert!(
+            refusal(|run| run.part.as_mut().unwrap().window_unix_ms = 8_000)
+                .contains("7.00 s apart")
+        );
         assert!(refusal(|run| run.part.as_mut().unwrap().calls = "5".into()).contains("histogram"));
-        assert!(refusal(|run| drop(run.parameters.remove("cross_share"))).contains("--cross-share is not set"));
+        assert!(
+            refusal(|run| drop(run.parameters.remove("cross_share")))
+                .contains("--cross-share is not set")
+        );
         assert!(merge(&parts()[..1]).unwrap_err().to_string().contains("needs 2 files"));
     }
 }

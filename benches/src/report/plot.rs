@@ -1,5 +1,5 @@
-//! Plots as inline SVG. Colours and fonts are the page's, by class, so that one plot is readable in light and in dark; a plotting library
-//! would write them into every element.
+//! Plots as inline SVG. Colours and fonts are the page's, by class, so that one plot is readable in
+//! light and in dark; a plotting library would write them into every element.
 
 use super::scale::Scale;
 use super::text::figure;
@@ -85,7 +85,8 @@ impl Plot {
         let at_y = |value: f64| height - BOTTOM - y.place(value) * (height - TOP - BOTTOM);
 
         let title = escape(&self.title);
-        let mut svg = format!(r#"<svg viewBox="0 0 {WIDTH} {height}" role="img" aria-label="{title}">"#);
+        let mut svg =
+            format!(r#"<svg viewBox="0 0 {WIDTH} {height}" role="img" aria-label="{title}">"#);
         let (bottom, right) = (height - BOTTOM, WIDTH - RIGHT);
         for (from, to, why) in &self.shaded {
             let left = at_x(*from);
@@ -130,7 +131,8 @@ pub fn bars(title: &str, parts: &[(String, f64, String)]) -> Option<String> {
     let height = ROW * parts.len() as f64 + 4.0;
     let longest = parts.iter().map(|part| part.1).fold(0.0, f64::max).max(f64::MIN_POSITIVE);
     let title = escape(title);
-    let mut svg = format!(r#"<svg viewBox="0 0 {WIDTH} {height}" role="img" aria-label="{title}">"#);
+    let mut svg =
+        format!(r#"<svg viewBox="0 0 {WIDTH} {height}" role="img" aria-label="{title}">"#);
     for (row, (name, share, text)) in parts.iter().enumerate() {
         let top = row as f64 * ROW + 2.0;
         let length = (share / longest).clamp(0.0, 1.0) * (WIDTH - NAME - TEXT);
@@ -165,7 +167,10 @@ fn scale(spacing: Spacing, values: impl Iterator<Item = f64> + Clone, tight: boo
         // Across, a line reaches from edge to edge; up, zero is in sight.
         Spacing::Linear if tight => {
             let finite = values.filter(|value| value.is_finite());
-            Scale::exact(finite.clone().fold(f64::INFINITY, f64::min), finite.fold(f64::NEG_INFINITY, f64::max))
+            Scale::exact(
+                finite.clone().fold(f64::INFINITY, f64::min),
+                finite.fold(f64::NEG_INFINITY, f64::max),
+            )
         }
         Spacing::Linear => Scale::linear(values),
     }
@@ -174,9 +179,17 @@ fn scale(spacing: Spacing, values: impl Iterator<Item = f64> + Clone, tight: boo
 fn draw(svg: &mut String, series: &Series, at_x: impl Fn(f64) -> f64, at_y: impl Fn(f64) -> f64) {
     let points: Vec<(f64, f64)> =
         thin(&series.points).into_iter().filter(|(x, y)| x.is_finite() && y.is_finite()).collect();
-    let path: Vec<String> = points.iter().map(|(x, y)| format!("{:.1},{:.1}", at_x(*x), at_y(*y))).collect();
+    let path: Vec<String> =
+        points.iter().map(|(x, y)| format!("{:.1},{:.1}", at_x(*x), at_y(*y))).collect();
     let dashed = if series.dashed { " dashed" } else { "" };
-    put(svg, format_args!(r#"<polyline class="s{}{dashed}" points="{}"/>"#, series.colour, path.join(" ")));
+    put(
+        svg,
+        format_args!(
+            r#"<polyline class="s{}{dashed}" points="{}"/>"#,
+            series.colour,
+            path.join(" ")
+        ),
+    );
     if series.marked {
         for (x, y) in &points {
             let said = format!("{}: {} at {}", escape(&series.name), figure(*y), figure(*x));
@@ -222,7 +235,8 @@ fn short(value: f64) -> String {
         size if size >= 1e4 => (value / 1e3, "k"),
         _ => (value, ""),
     };
-    // Ticks are 1, 2 or 5 times a power of ten, or sums of such: few digits behind the point, and no zeros at their end.
+    // Ticks are 1, 2 or 5 times a power of ten, or sums of such: few digits behind the point, and
+    // no zeros at their end.
     let text = format!("{number:.3}");
     let text = text.trim_end_matches('0').trim_end_matches('.');
     format!("{}{unit}", if text == "-0" { "0" } else { text })
@@ -231,15 +245,30 @@ fn short(value: f64) -> String {
 /// `anchor`: the part of the text that lies at the point: "start", "middle" or "end".
 fn label(svg: &mut String, class: &str, (x, y): (f64, f64), anchor: &str, text: &str) {
     let text = escape(text);
-    put(svg, format_args!(r#"<text class="{class}" x="{x:.1}" y="{y:.1}" text-anchor="{anchor}">{text}</text>"#));
+    put(
+        svg,
+        format_args!(
+            r#"<text class="{class}" x="{x:.1}" y="{y:.1}" text-anchor="{anchor}">{text}</text>"#
+        ),
+    );
 }
 
 fn line(svg: &mut String, class: &str, (x1, y1): (f64, f64), (x2, y2): (f64, f64)) {
-    put(svg, format_args!(r#"<line class="{class}" x1="{x1:.1}" y1="{y1:.1}" x2="{x2:.1}" y2="{y2:.1}"/>"#));
+    put(
+        svg,
+        format_args!(
+            r#"<line class="{class}" x1="{x1:.1}" y1="{y1:.1}" x2="{x2:.1}" y2="{y2:.1}"/>"#
+        ),
+    );
 }
 
 fn rectangle(svg: &mut String, class: &str, (x, y): (f64, f64), (width, height): (f64, f64)) {
-    put(svg, format_args!(r#"<rect class="{class}" x="{x:.1}" y="{y:.1}" width="{width:.1}" height="{height:.1}"/>"#));
+    put(
+        svg,
+        format_args!(
+            r#"<rect class="{class}" x="{x:.1}" y="{y:.1}" width="{width:.1}" height="{height:.1}"/>"#
+        ),
+    );
 }
 
 fn put(svg: &mut String, element: std::fmt::Arguments<'_>) {
@@ -255,7 +284,13 @@ mod tests {
             title: "a <b>".into(),
             x: Axis { label: "s", spacing: Spacing::Linear },
             y: Axis { label: "ms", spacing: Spacing::Log },
-            series: vec![Series { name: "p99 & more".into(), colour: 1, points, dashed: false, marked: true }],
+            series: vec![Series {
+                name: "p99 & more".into(),
+                colour: 1,
+                points,
+                dashed: false,
+                marked: true,
+            }],
             shaded: vec![(-5.0, 0.0, "warm-up")],
             span: None,
             height: 200.0,

@@ -15,7 +15,9 @@ const FIGURES: [(&str, Figure); 6] = [
     ("p99", |run| latency(run.latency_ms.certified, lost(run), 0.01, |latency| latency.p99)),
     ("failed", |run| (run.counts.offered > 0).then(|| lost(run) + failed_calls(run))),
     ("call_rate", |run| Some(run.calls.as_ref()?.per_second * parts(run))),
-    ("call_p99", |run| latency(run.calls.as_ref()?.latency_ms, failed_calls(run), 0.01, |latency| latency.p99)),
+    ("call_p99", |run| {
+        latency(run.calls.as_ref()?.latency_ms, failed_calls(run), 0.01, |latency| latency.p99)
+    }),
 ];
 
 /// A threshold, such as `p99<=200`.
@@ -31,7 +33,12 @@ impl FromStr for Requirement {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Requirement, String> {
-        let signs = [("<=", f64::le as fn(&f64, &f64) -> bool), (">=", f64::ge), ("<", f64::lt), (">", f64::gt)];
+        let signs = [
+            ("<=", f64::le as fn(&f64, &f64) -> bool),
+            (">=", f64::ge),
+            ("<", f64::lt),
+            (">", f64::gt),
+        ];
         let read = |(sign, holds)| {
             let (name, bound) = text.split_once(sign)?;
             let &(_, figure) = FIGURES.iter().find(|(known, _)| *known == name.trim())?;
@@ -40,15 +47,20 @@ impl FromStr for Requirement {
         };
         signs.into_iter().find_map(read).ok_or_else(|| {
             let names = FIGURES.map(|(name, _)| name).join(", ");
-            format!("expected a figure ({names}), one of < <= > >=, and a number, such as 'p99<=200' in quotes")
+            format!(
+                "expected a figure ({names}), one of < <= > >=, and a number, such as 'p99<=200' \
+                 in quotes"
+            )
         })
     }
 }
 
-/// A table of the verdicts, and whether all requirements are met. A figure that was not measured meets none.
+/// A table of the verdicts, and whether all requirements are met. A figure that was not measured
+/// meets none.
 #[must_use]
 pub fn judge(run: &Outcome, requirements: &[Requirement]) -> (Table, bool) {
-    let (mut table, mut are_met) = (Table::new(&["required", "this run", "verdict"]).of_words(), true);
+    let (mut table, mut are_met) =
+        (Table::new(&["required", "this run", "verdict"]).of_words(), true);
     for Requirement { text, figure: of, holds, bound } in requirements {
         let measured = of(run).filter(|_| run.complete);
         let is_met = measured.is_some_and(|value| holds(&value, bound));
@@ -65,15 +77,27 @@ fn parts(run: &Outcome) -> f64 {
 }
 
 fn lost(run: &Outcome) -> f64 {
-    [run.counts.rejected_total(), run.counts.expired, run.counts.timed_out].into_iter().map(to_f64).sum()
+    [run.counts.rejected_total(), run.counts.expired, run.counts.timed_out]
+        .into_iter()
+        .map(to_f64)
+        .sum()
 }
 
 fn failed_calls(run: &Outcome) -> f64 {
-    run.calls.iter().flat_map(|calls| calls.failed.values()).fold(0.0, |sum, count| sum + to_f64(*count))
+    run.calls
+        .iter()
+        .flat_map(|calls| calls.failed.values())
+        .fold(0.0, |sum, count| sum + to_f64(*count))
 }
 
-/// A percentile covers only what has succeeded. It does not exist if more has failed than the `tail` beyond it.
-fn latency(all: Option<Percentiles>, failed: f64, tail: f64, pick: fn(Percentiles) -> f64) -> Option<f64> {
+/// A percentile covers only what has succeeded. It does not exist if more has failed than the
+/// `tail` beyond it.
+fn latency(
+    all: Option<Percentiles>,
+    failed: f64,
+    tail: f64,
+    pick: fn(Percentiles) -> f64,
+) -> Option<f64> {
     all.filter(|all| failed <= tail * (failed + to_f64(all.count))).map(pick)
 }
 
@@ -90,15 +114,22 @@ mod tests {
     fn thresholds_are_met_or_missed() {
         let mut run = sample::one_shard();
         assert!(meets(&run, "rate>=10460, p99 <= 87,p50<31,failed<=10"));
-        for missed in ["rate>10460", "p99<87", "failed<=0,rate>1", "call_p99<1000", "call_rate>=0"] {
+        for missed in ["rate>10460", "p99<87", "failed<=0,rate>1", "call_p99<1000", "call_rate>=0"]
+        {
             assert!(!meets(&run, missed), "{missed}");
         }
         run.counts.expired = 10_000;
-        assert!(!meets(&run, "p99<=1000") && meets(&run, "p50<=1000"), "what was given up is slower than any bound");
+        assert!(
+            !meets(&run, "p99<=1000") && meets(&run, "p50<=1000"),
+            "what was given up is slower than any bound"
+        );
         run.counts = crate::result::Counts::default();
         assert!(!meets(&run, "failed<=0"), "nothing was sent");
         run.counts.offered = 1;
-        assert_eq!(judge(&run, &["failed<=0".parse().unwrap()]).0.rows()[1], ["failed<=0", "0", "met"]);
+        assert_eq!(
+            judge(&run, &["failed<=0".parse().unwrap()]).0.rows()[1],
+            ["failed<=0", "0", "met"]
+        );
         run.complete = false;
         assert!(!meets(&run, "rate>=0"));
         for nonsense in ["", "rate", "rate=5", "speed>5", "p99<", "p99<nan", "p99<200ms"] {

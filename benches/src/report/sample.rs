@@ -10,7 +10,15 @@ fn short(number: f64) -> f64 {
 
 fn percentiles(scale: f64) -> Percentiles {
     let at = |factor: f64| short(factor * scale);
-    Percentiles { count: 598_000, mean: at(1.1), p50: at(1.0), p90: at(1.6), p99: at(2.9), p999: at(4.1), max: at(6.0) }
+    Percentiles {
+        count: 598_000,
+        mean: at(1.1),
+        p50: at(1.0),
+        p90: at(1.6),
+        p99: at(2.9),
+        p999: at(4.1),
+        max: at(6.0),
+    }
 }
 
 fn distribution(stage: &str, scale: f64) -> Distribution {
@@ -71,7 +79,12 @@ pub(super) fn one_shard() -> Outcome {
         ("cross_share", "0.0"),
         ("p99_bound", "200.0"),
     ];
-    let stages = [("verify", 34.0), ("core", 12.0), ("runtime (peers' sockets)", 8.0), ("rocksdb background", 1.5)];
+    let stages = [
+        ("verify", 34.0),
+        ("core", 12.0),
+        ("runtime (peers' sockets)", 8.0),
+        ("rocksdb background", 1.5),
+    ];
     let all: f64 = stages.iter().map(|stage| stage.1).sum();
     Outcome {
         format: FORMAT,
@@ -114,14 +127,19 @@ pub(super) fn one_shard() -> Outcome {
         bytes_written_per_payment: Some(520.0),
         holds: Some(3),
         conflicts: Some(0),
-        calibration: Some(Calibration { before: primitives(66_000.0, 1.0), after: Some(primitives(64_500.0, 2.0)) }),
+        calibration: Some(Calibration {
+            before: primitives(66_000.0, 1.0),
+            after: Some(primitives(64_500.0, 2.0)),
+        }),
         processes: vec![
             process("replica 0-0", 20.0),
             process("replica 0-1", 17.5),
             process("replica 0-2", 18.0),
             process("generator", 8.8),
         ],
-        stages: stages.map(|(name, cpu_s)| StageCpu { name: name.into(), cpu_s, share: short(cpu_s / all) }).into(),
+        stages: stages
+            .map(|(name, cpu_s)| StageCpu { name: name.into(), cpu_s, share: short(cpu_s / all) })
+            .into(),
         seconds: (-10..65).map(|at| second(at, if at < 60 { 10_500 } else { 40 })).collect(),
         distributions: vec![
             distribution("certified", 30.0),
@@ -145,9 +163,9 @@ pub(super) fn one_shard() -> Outcome {
             pre_signed: true,
             placed: "same machine".into(),
         },
-        not_shown:
-            "This run does not show: delay and loss of a network; all replicas and the load generator share two cores."
-                .into(),
+        not_shown: "This run does not show: delay and loss of a network; all replicas and the \
+                    load generator share two cores."
+            .into(),
         ..Outcome::default()
     }
 }
@@ -163,7 +181,12 @@ pub(super) fn capacity() -> Outcome {
         busiest_thread_us: Some(20.0),
         stages: run.stages.clone(),
     };
-    Outcome { arrivals: Arrivals::ClosedLoop, costs: Some(costs), rate_within_p99: Some(6_000.0), ..run }
+    Outcome {
+        arrivals: Arrivals::ClosedLoop,
+        costs: Some(costs),
+        rate_within_p99: Some(6_000.0),
+        ..run
+    }
 }
 
 /// Three shards with payments between them, and the rates tried.
@@ -175,7 +198,8 @@ pub(super) fn three_shards() -> Outcome {
     run.parameters.insert("cross_share".into(), "0.5".into());
     run.counts.cross_shard = 367_000;
     run.counts.credited = 366_998;
-    run.latency_same_shard_ms = Some(Latencies { certified: Some(percentiles(28.0)), ..Latencies::default() });
+    run.latency_same_shard_ms =
+        Some(Latencies { certified: Some(percentiles(28.0)), ..Latencies::default() });
     run.latency_cross_shard_ms = Some(Latencies {
         certified: Some(percentiles(31.0)),
         credited: Some(percentiles(900.0)),
@@ -197,8 +221,9 @@ pub(super) fn three_shards() -> Outcome {
         point(3_000.0, 90.0, true),
         point(4_000.0, 1_800.0, false),
     ];
-    let replicas =
-        (0..3).flat_map(|shard| (0..3).map(move |replica| process(&format!("replica {shard}-{replica}"), 6.0)));
+    let replicas = (0..3).flat_map(|shard| {
+        (0..3).map(move |replica| process(&format!("replica {shard}-{replica}"), 6.0))
+    });
     run.processes = replicas.collect();
     run
 }

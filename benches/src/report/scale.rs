@@ -29,7 +29,8 @@ impl Scale {
 
     /// Logarithmic, of all positive `values`.
     pub(super) fn log(values: impl IntoIterator<Item = f64>) -> Scale {
-        let (low, high) = span(values.into_iter().filter(|value| *value > 0.0)).unwrap_or((1.0, 10.0));
+        let (low, high) =
+            span(values.into_iter().filter(|value| *value > 0.0)).unwrap_or((1.0, 10.0));
         let (from, to) = (power(low.log10().floor()), power(high.log10().ceil()));
         Scale::Log { from, to: to.max(from.saturating_add(1)) }
     }
@@ -39,7 +40,8 @@ impl Scale {
         let place = match self {
             Scale::Linear { from, to } => (value - from) / (to - from),
             Scale::Log { from, to } => {
-                (value.max(f64::MIN_POSITIVE).log10() - f64::from(from)) / f64::from(to.saturating_sub(from))
+                (value.max(f64::MIN_POSITIVE).log10() - f64::from(from))
+                    / f64::from(to.saturating_sub(from))
             }
         };
         place.clamp(0.0, 1.0)

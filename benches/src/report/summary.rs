@@ -23,10 +23,13 @@ pub(super) fn headline(run: &Outcome) -> String {
         1 => format!("{rate} certified payments a second, one shard"),
         shards if run.mode == Mode::Endpoints => {
             let all = figure(run.certified_per_second_by_shard.iter().sum());
-            format!("{rate} certified payments a second per shard, and {all} in all {shards} shards")
+            format!(
+                "{rate} certified payments a second per shard, and {all} in all {shards} shards"
+            )
         }
         shards => format!(
-            "{rate} certified payments a second per shard, the mean of {shards} shards that share this machine; that is no figure of a network"
+            "{rate} certified payments a second per shard, the mean of {shards} shards that share \
+             this machine; that is no figure of a network"
         ),
     };
     let calls = run.calls.as_ref().map(|calls| {
@@ -36,7 +39,10 @@ pub(super) fn headline(run: &Outcome) -> String {
             figure(calls.offered_per_second)
         )
     });
-    let part = run.parameters.get("part").map(|part| format!(" (only part {part}; `smt-bench merge` adds the others)"));
+    let part = run
+        .parameters
+        .get("part")
+        .map(|part| format!(" (only part {part}; `smt-bench merge` adds the others)"));
     payments + &calls.unwrap_or_default() + &part.unwrap_or_default()
 }
 
@@ -47,7 +53,11 @@ pub(super) fn capacity(run: &Outcome) -> Table {
         value.into_iter().for_each(|value| table.row([name, &format!("{} {unit}", figure(value))]));
     };
     let (costs, rate) = (run.costs.clone().unwrap_or_default(), "payments a second and shard");
-    row("highest sustained rate (closed loop)", bounds::is_capacity(run).then_some(run.certified_per_second), rate);
+    row(
+        "highest sustained rate (closed loop)",
+        bounds::is_capacity(run).then_some(run.certified_per_second),
+        rate,
+    );
     let bound = run.parameters.get("p99_bound").map_or("?", |bound| bound.trim_end_matches(".0"));
     row(&format!("highest rate with a p99 of at most {bound} ms"), run.rate_within_p99, rate);
     let (thread, thread_us) = (costs.busiest_thread.unwrap_or_default(), costs.busiest_thread_us);
@@ -55,8 +65,10 @@ pub(super) fn capacity(run: &Outcome) -> Table {
     row("ESTIMATE: the busiest thread is full at", thread_us.map(|us| 1e6 / us), &unit);
     row("CPU time of a batch, all replicas", costs.batch_cpu_us, "µs");
     row("CPU time of a payment in full batches", costs.payment_cpu_us, "µs");
-    let checks =
-        format!("the same over {} signature checks", or_dash(bounds::replicas(run), |count| count.to_string()));
+    let checks = format!(
+        "the same over {} signature checks",
+        or_dash(bounds::replicas(run), |count| count.to_string())
+    );
     row(&checks, costs.payment_over_signature_checks, "×");
     table
 }
@@ -64,10 +76,12 @@ pub(super) fn capacity(run: &Outcome) -> Table {
 /// Share of the machine from which on neighbours' part is worth a warning.
 const STOLEN: f64 = 0.02;
 
-/// What neighbours took of this machine's cores in the window: the mean second and the worst; `None` where the kernel does not tell.
+/// What neighbours took of this machine's cores in the window: the mean second and the worst;
+/// `None` where the kernel does not tell.
 fn stolen(run: &Outcome) -> Option<(f64, f64)> {
     let cores = f64::from(run.machine.cores.max(1));
-    let window = run.seconds.iter().filter(|second| second.at_s >= 0 && (second.at_s as f64) < run.window_s);
+    let window =
+        run.seconds.iter().filter(|second| second.at_s >= 0 && (second.at_s as f64) < run.window_s);
     let shares: Vec<f64> = window.filter_map(|second| Some(second.stolen_cores? / cores)).collect();
     let worst = shares.iter().copied().reduce(f64::max)?;
     Some((shares.iter().sum::<f64>() / shares.len() as f64, worst))
@@ -78,8 +92,10 @@ pub(super) fn warnings(run: &Outcome) -> Vec<String> {
     let mut warnings = Vec::new();
     if !run.complete {
         let why = run.stopped.as_deref().unwrap_or("no reason is given");
-        warnings
-            .push(format!("This run is not complete ({why}): its figures are good for nothing but finding out why."));
+        warnings.push(format!(
+            "This run is not complete ({why}): its figures are good for nothing but finding out \
+             why."
+        ));
     }
     for (name, check) in run.checks.all() {
         if check.verdict == Verdict::Fail {
@@ -92,15 +108,21 @@ pub(super) fn warnings(run: &Outcome) -> Vec<String> {
     if run.generator_limited {
         let why = &run.generator_reason;
         warnings.push(format!(
-            "The load generator has not kept up ({why}): throughput is a lower bound, latency is too high."
+            "The load generator has not kept up ({why}): throughput is a lower bound, latency is \
+             too high."
         ));
     }
     if let Some((mean, _)) = stolen(run).filter(|(mean, _)| *mean >= STOLEN) {
         let mean = percent(mean);
-        warnings.push(format!("Neighbours of this machine took {mean} of its cores: latencies are too high."));
+        warnings.push(format!(
+            "Neighbours of this machine took {mean} of its cores: latencies are too high."
+        ));
     }
     if run.commit.ends_with("+dirty") || run.commit == "unknown" {
-        warnings.push(format!("The code is not that of a commit ({}): nobody can repeat this run.", run.commit));
+        warnings.push(format!(
+            "The code is not that of a commit ({}): nobody can repeat this run.",
+            run.commit
+        ));
     }
     warnings
 }
@@ -109,12 +131,14 @@ pub(super) fn warnings(run: &Outcome) -> Vec<String> {
 pub(super) fn circumstances(run: &Outcome) -> Table {
     let machine = &run.machine;
     let mut table = Table::new(&[]).of_words();
-    let started = UNIX_EPOCH.checked_add(Duration::from_secs(run.started_unix_s.min(u32::MAX.into())));
+    let started =
+        UNIX_EPOCH.checked_add(Duration::from_secs(run.started_unix_s.min(u32::MAX.into())));
     let started = or_dash(started, |time| humantime::format_rfc3339_seconds(time).to_string());
     table.row(["run", &format!("{started}, window of {} s", figure(run.window_s))]);
     table.row(["code", &run.commit]);
     let memory = mebibytes(machine.memory_bytes);
-    let described = format!("{}, {} cores, {memory}, Linux {}", machine.cpu, machine.cores, machine.kernel);
+    let described =
+        format!("{}, {} cores, {memory}, Linux {}", machine.cpu, machine.cores, machine.kernel);
     if run.mode == Mode::Endpoints {
         table.row(["generator's machine", &described]);
     } else {
@@ -134,7 +158,11 @@ pub(super) fn circumstances(run: &Outcome) -> Table {
         table.row(["links", &links]);
         table.row(["packets, whole run", of("packets")]);
     }
-    let signed = if run.generator.pre_signed { "all payments signed first" } else { "some or all signed under load" };
+    let signed = if run.generator.pre_signed {
+        "all payments signed first"
+    } else {
+        "some or all signed under load"
+    };
     table.row(["generator", &format!("{}, {signed}", run.generator.placed)]);
     table
 }
@@ -144,7 +172,11 @@ pub(super) fn counts(run: &Outcome) -> Table {
     let counts = &run.counts;
     let mut table = Table::new(&["payments", "number", "of offered"]);
     let mut row = |name: &str, number: u64| {
-        let share = if counts.offered > 0 { percent(number as f64 / counts.offered as f64) } else { "–".into() };
+        let share = if counts.offered > 0 {
+            percent(number as f64 / counts.offered as f64)
+        } else {
+            "–".into()
+        };
         table.row([name.to_owned(), count(number), share]);
     };
     row("offered", counts.offered);
@@ -171,10 +203,12 @@ pub(super) fn counts(run: &Outcome) -> Table {
 
 /// Latencies by stage.
 pub(super) fn latencies(run: &Outcome) -> Table {
-    let mut table = Table::new(&["latency, ms", "p50", "p90", "p99", "p99.9", "max", "mean", "number"]);
+    let mut table =
+        Table::new(&["latency, ms", "p50", "p90", "p99", "p99.9", "max", "mean", "number"]);
     let mut row = |name: String, found: Option<Percentiles>| {
         let Some(found) = found else { return };
-        let figures = [found.p50, found.p90, found.p99, found.p999, found.max, found.mean].map(figure);
+        let figures =
+            [found.p50, found.p90, found.p99, found.p999, found.max, found.mean].map(figure);
         table.row([name].into_iter().chain(figures).chain([count(found.count)]));
     };
     for (kind, latencies) in [
@@ -182,7 +216,10 @@ pub(super) fn latencies(run: &Outcome) -> Table {
         (", same shard", run.latency_same_shard_ms.as_ref()),
         (", cross-shard", run.latency_cross_shard_ms.as_ref()),
     ] {
-        latencies.into_iter().flat_map(stages).for_each(|(stage, found)| row(format!("{stage}{kind}"), found));
+        latencies
+            .into_iter()
+            .flat_map(stages)
+            .for_each(|(stage, found)| row(format!("{stage}{kind}"), found));
     }
     row("calls of the object".into(), run.calls.as_ref().and_then(|calls| calls.latency_ms));
     table
@@ -210,11 +247,15 @@ pub(super) fn costs(run: &Outcome) -> Table {
     table.row(["batches held back", &or_dash(run.holds, count)]);
     table.row(["slots with two payments", &or_dash(run.conflicts, count)]);
     let generator = &run.generator;
-    let lag = [generator.lag_p50_ms, generator.lag_p99_ms, generator.lag_max_ms].map(figure).join(" / ");
+    let lag =
+        [generator.lag_p50_ms, generator.lag_p99_ms, generator.lag_max_ms].map(figure).join(" / ");
     table.row(["sent behind schedule, ms", &format!("{lag} (p50 / p99 / max)")]);
     let busy = or_dash(generator.busiest_thread, percent);
     let waited = percent(generator.socket_wait);
-    table.row(["load generator", &format!("busiest thread {busy} of a core, waited for sockets {waited} of the time")]);
+    table.row([
+        "load generator",
+        &format!("busiest thread {busy} of a core, waited for sockets {waited} of the time"),
+    ]);
     let taken = or_dash(stolen(run), |(mean, worst)| {
         format!("{} of all cores, {} in the worst second", percent(mean), percent(worst))
     });
@@ -230,32 +271,42 @@ pub(super) fn calibration(run: &Outcome) -> Option<Table> {
     let mut row = |name: &str, of: fn(&crate::result::Primitives) -> f64| {
         table.row([name.to_owned(), figure(of(before)), or_dash(after, |after| figure(of(after)))]);
     };
-    row("ed25519, batches of 1,024, checks per CPU-second", |primitives| primitives.ed25519_batch_per_cpu_second);
+    row("ed25519, batches of 1,024, checks per CPU-second", |primitives| {
+        primitives.ed25519_batch_per_cpu_second
+    });
     row("BLAKE3 of 1 MiB, one thread, GB/s", |primitives| primitives.blake3_gb_per_second);
     row("fdatasync after 4 KiB, p50 ms", |primitives| primitives.fdatasync_p50_ms);
     row("fdatasync after 4 KiB, p99 ms", |primitives| primitives.fdatasync_p99_ms);
     Some(table)
 }
 
-/// CPU of the replicas by stage: in full batches if those were measured, and then with the time of a payment.
+/// CPU of the replicas by stage: in full batches if those were measured, and then with the time of
+/// a payment.
 pub(super) fn stage_shares(run: &Outcome) -> (&[StageCpu], Option<f64>) {
     run.costs.as_ref().map_or((&run.stages, None), |costs| (&costs.stages, costs.payment_cpu_us))
 }
 
 /// The same as a table.
 pub(super) fn stage_cpu(run: &Outcome) -> Table {
-    let mut table = Table::new(&["stage of all replicas", "CPU s", "share", "µs per payment in full batches"]);
+    let mut table =
+        Table::new(&["stage of all replicas", "CPU s", "share", "µs per payment in full batches"]);
     let (stages, payment_us) = stage_shares(run);
     for stage in stages {
         let each = payment_us.map(|cpu| cpu * stage.share);
-        table.row([stage.name.clone(), figure(stage.cpu_s), percent(stage.share), or_dash(each, figure)]);
+        table.row([
+            stage.name.clone(),
+            figure(stage.cpu_s),
+            percent(stage.share),
+            or_dash(each, figure),
+        ]);
     }
     table
 }
 
 /// Every process.
 pub(super) fn processes(run: &Outcome) -> Table {
-    let mut table = Table::new(&["process", "CPU s", "cores", "memory, start", "memory, end", "written"]);
+    let mut table =
+        Table::new(&["process", "CPU s", "cores", "memory, start", "memory, end", "written"]);
     for process in &run.processes {
         table.row([
             process.name.clone(),
@@ -285,11 +336,18 @@ pub(super) fn threads(run: &Outcome) -> Table {
 
 /// The rates tried.
 pub(super) fn sweep(run: &Outcome) -> Table {
-    let mut table =
-        Table::new(&["offered/s and shard", "certified/s", "p50 ms", "p99 ms", "backlog grew by", "verdict"]);
+    let mut table = Table::new(&[
+        "offered/s and shard",
+        "certified/s",
+        "p50 ms",
+        "p99 ms",
+        "backlog grew by",
+        "verdict",
+    ]);
     for point in &run.sweep {
         let limited = if point.generator_limited { ", generator at its limit" } else { "" };
-        let verdict = if point.held { "held".to_owned() } else { format!("not held: {}", point.reason) };
+        let verdict =
+            if point.held { "held".to_owned() } else { format!("not held: {}", point.reason) };
         table.row([
             figure(point.rate),
             figure(point.certified_per_second),
@@ -339,7 +397,8 @@ pub(super) fn special(run: &Outcome) -> Vec<String> {
             |seconds| format!("it recovered {} s after the overload ended", figure(seconds)),
         );
         format!(
-            "Overload: {} times the maximum of {} payments a second and shard was offered; {} were certified ({} of the maximum), {} entries were refused for now; {recovered}.",
+            "Overload: {} times the maximum of {} payments a second and shard was offered; {} \
+             were certified ({} of the maximum), {} entries were refused for now; {recovered}.",
             figure(overload.factor),
             figure(overload.maximum_per_second),
             figure(overload.certified_per_second),
@@ -350,7 +409,8 @@ pub(super) fn special(run: &Outcome) -> Vec<String> {
     let soak = run.soak.as_ref().map(|soak| {
         let memory = |bytes: Option<u64>| or_dash(bytes, mebibytes);
         format!(
-            "Long run of {} s, first fifth and last fifth: certified p99 {} and {} ms, in flight {} and {} (medians), memory of all replicas {} and {}.",
+            "Long run of {} s, first fifth and last fifth: certified p99 {} and {} ms, in flight \
+             {} and {} (medians), memory of all replicas {} and {}.",
             figure(soak.duration_s),
             figure(soak.p99_first_ms),
             figure(soak.p99_last_ms),
@@ -363,7 +423,9 @@ pub(super) fn special(run: &Outcome) -> Vec<String> {
     let flood = run.flood.as_ref().map(|flood| {
         let Tally { frames, connections, refused, ended, .. } = flood.harm;
         format!(
-            "Beside a hostile peer: {} payments a second and shard were certified ({} of those without it), certified p99 {} ms; it sent {} frames over {} connections, {} of them ended by replicas, and got none {} times.",
+            "Beside a hostile peer: {} payments a second and shard were certified ({} of those \
+             without it), certified p99 {} ms; it sent {} frames over {} connections, {} of them \
+             ended by replicas, and got none {} times.",
             figure(flood.certified_per_second),
             percent(flood.ratio),
             or_dash(flood.p99_ms, figure),
@@ -375,7 +437,9 @@ pub(super) fn special(run: &Outcome) -> Vec<String> {
     });
     let prover = run.prover.as_ref().map(|beside| {
         format!(
-            "Beside a prover, which made {} proofs: {} payments a second and shard were certified, with p99 {} ms instead of {}; without it replicas and load generator used {} cores.",
+            "Beside a prover, which made {} proofs: {} payments a second and shard were \
+             certified, with p99 {} ms instead of {}; without it replicas and load generator used \
+             {} cores.",
             count(beside.proofs),
             figure(beside.certified_per_second),
             figure(beside.p99_ms),

@@ -1,4 +1,5 @@
-//! The table at the end of a run: enough to know what it found, whether it may be believed, and which bounds it misses.
+//! The table at the end of a run: enough to know what it found, whether it may be believed, and
+//! which bounds it misses.
 
 use super::summary;
 use super::text::Table;
@@ -11,7 +12,8 @@ const WIDTH: usize = 120;
 #[must_use]
 pub fn text(run: &Outcome) -> String {
     let mut parts: Vec<String> = run.limit.iter().map(|limit| fold(&limit.text)).collect();
-    let warnings: Vec<String> = summary::warnings(run).iter().map(|warning| fold(&format!("!! {warning}"))).collect();
+    let warnings: Vec<String> =
+        summary::warnings(run).iter().map(|warning| fold(&format!("!! {warning}"))).collect();
     if !warnings.is_empty() {
         parts.push(warnings.join("\n"));
     }
@@ -22,7 +24,12 @@ pub fn text(run: &Outcome) -> String {
     parts.push(table(&summary::latencies(run)));
     parts.push(table(&summary::costs(run)));
     parts.extend(summary::calibration(run).as_ref().map(table));
-    let lists = [summary::stage_cpu(run), summary::processes(run), summary::threads(run), summary::sweep(run)];
+    let lists = [
+        summary::stage_cpu(run),
+        summary::processes(run),
+        summary::threads(run),
+        summary::sweep(run),
+    ];
     parts.extend(lists.iter().filter(|list| list.rows().len() > 1).map(table));
     parts.extend(summary::special(run).iter().map(|sentence| fold(sentence)));
     parts.push(table(&summary::checks(run)));
@@ -62,7 +69,9 @@ mod tests {
     #[test]
     fn one_shard_is_told_with_its_bounds() {
         let text = text(&sample::one_shard());
-        for part in ["separate processes on loopback", "one shard", "p99.9", "p50", "held", "does not show"] {
+        for part in
+            ["separate processes on loopback", "one shard", "p99.9", "p50", "held", "does not show"]
+        {
             assert!(text.contains(part), "no '{part}' in\n{text}");
         }
         assert!(!text.contains("MISSED") && !text.contains("!!"), "{text}");
@@ -74,9 +83,12 @@ mod tests {
         run.limit = Some(super::super::limit::find(&run));
         let text = text(&run).split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(text.starts_with("Limited by "), "{text}");
-        for part in
-            ["(closed loop) 10,460", "200 ms 6,000", "ESTIMATE: the busiest thread is full at 50,000", "checks 3.00 ×"]
-        {
+        for part in [
+            "(closed loop) 10,460",
+            "200 ms 6,000",
+            "ESTIMATE: the busiest thread is full at 50,000",
+            "checks 3.00 ×",
+        ] {
             assert!(text.contains(part), "no '{part}' in\n{text}");
         }
     }
@@ -105,6 +117,9 @@ mod tests {
     #[test]
     fn sentences_are_folded() {
         let folded = fold(&"word ".repeat(60));
-        assert!(folded.lines().count() == 3 && folded.lines().all(|line| line.chars().count() <= WIDTH), "{folded}");
+        assert!(
+            folded.lines().count() == 3 && folded.lines().all(|line| line.chars().count() <= WIDTH),
+            "{folded}"
+        );
     }
 }

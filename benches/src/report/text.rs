@@ -115,8 +115,11 @@ impl Table {
             for (column, cell) in row.iter().enumerate() {
                 let pad = " ".repeat(self.width(column).saturating_sub(cell.chars().count()));
                 let gap = if column == 0 { "" } else { "  " };
-                line +=
-                    &if column == 0 || self.words { format!("{gap}{cell}{pad}") } else { format!("{gap}{pad}{cell}") };
+                line += &if column == 0 || self.words {
+                    format!("{gap}{cell}{pad}")
+                } else {
+                    format!("{gap}{pad}{cell}")
+                };
             }
             text.push_str(line.trim_end());
             text.push('\n');
@@ -128,7 +131,10 @@ impl Table {
     #[must_use]
     pub fn markdown(&self) -> String {
         let line = |row: &Vec<String>| {
-            let cells = row.iter().enumerate().map(|(column, cell)| format!("{cell:0$}", self.width(column)));
+            let cells = row
+                .iter()
+                .enumerate()
+                .map(|(column, cell)| format!("{cell:0$}", self.width(column)));
             format!("| {} |\n", cells.collect::<Vec<_>>().join(" | "))
         };
         let Some((head, rows)) = self.rows.split_first() else { return String::new() };
@@ -146,7 +152,13 @@ mod tests {
 
     #[test]
     fn whole_numbers_have_commas() {
-        let cases = [(0.0, "0"), (999.4, "999"), (1000.0, "1,000"), (1_234_567.0, "1,234,567"), (-12.0, "-12")];
+        let cases = [
+            (0.0, "0"),
+            (999.4, "999"),
+            (1000.0, "1,000"),
+            (1_234_567.0, "1,234,567"),
+            (-12.0, "-12"),
+        ];
         for (number, text) in cases {
             assert_eq!(whole(number), text);
         }

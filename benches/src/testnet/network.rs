@@ -1,4 +1,5 @@
-//! The processes of a test network. Each gets the genesis, its key file and the bootnode's address, but no address book.
+//! The processes of a test network. Each gets the genesis, its key file and the bootnode's address,
+//! but no address book.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -26,7 +27,8 @@ pub(super) struct Network<'a> {
     /// Whether the next node starts limited to its oldest wire version.
     pub(super) is_limited: bool,
     pub(super) kills: usize,
-    /// The first replica's address at its first start. Later nodes get it too, although it may have moved since.
+    /// The first replica's address at its first start. Later nodes get it too, although it may have
+    /// moved since.
     bootnode: Option<String>,
     running: BTreeMap<usize, Process>,
     /// Last, so that it ends after the nodes.
@@ -39,7 +41,8 @@ impl Network<'_> {
         let Options { shards, replicas, delay_ms, loss, .. } = *options;
         let count = usize::from(shards) * usize::from(replicas);
         // As `smt-node dev` chooses it.
-        let epoch_ms = options.epoch_ms.unwrap_or(u32::try_from((count / 10 / cores()).max(1) * 1000)?);
+        let epoch_ms =
+            options.epoch_ms.unwrap_or(u32::try_from((count / 10 / cores()).max(1) * 1000)?);
         let names = Shape::new(shards, replicas, 1, epoch_ms).nodes().into_iter().map(home::name);
         let program = program(options.from.as_deref().or(options.node.as_deref()))?;
         let mut network = Network {
@@ -55,8 +58,10 @@ impl Network<'_> {
             shaper: None,
         };
         let accounts = options.accounts.max(network.payers());
-        let flags =
-            format!("--shards {shards} --replicas {replicas} --seed 1 --accounts {accounts} --epoch-ms {epoch_ms}");
+        let flags = format!(
+            "--shards {shards} --replicas {replicas} --seed 1 --accounts {accounts} --epoch-ms \
+             {epoch_ms}"
+        );
         eprint!("{}", output(&mut network.home.genesis(&flags))?);
         for name in network.names.iter().take(count) {
             output(&mut network.home.first_start(name))?;
@@ -65,12 +70,17 @@ impl Network<'_> {
         if delay_ms > 0.0 || loss > 0.0 {
             if let Err(why) = output(Command::new(&options.shaper).arg("--probe")) {
                 eprintln!(
-                    "{why:#}\nPLAIN LOOPBACK: this machine makes no namespaces, so there is neither delay nor loss."
+                    "{why:#}\nPLAIN LOOPBACK: this machine makes no namespaces, so there is \
+                     neither delay nor loss."
                 );
             } else {
                 let links = Links { delay_ms, jitter_ms: 0.0, loss, seed: 1 };
-                network.shaper = Some(links.start(&options.shaper, count + 1, &dir.join("shaper.log"))?);
-                eprintln!("{count} network namespaces: {delay_ms} ms one way, a share of {loss} of the packets lost");
+                network.shaper =
+                    Some(links.start(&options.shaper, count + 1, &dir.join("shaper.log"))?);
+                eprintln!(
+                    "{count} network namespaces: {delay_ms} ms one way, a share of {loss} of the \
+                     packets lost"
+                );
             }
         }
 
@@ -79,11 +89,16 @@ impl Network<'_> {
         network.launch(&[0])?;
         network.launch(&(1..count).filter(|index| Some(*index) != late).collect::<Vec<_>>())?;
         network.wait_all()?;
-        eprintln!("{} replicas found each other: ready after {:.0?}", network.running.len(), begin.elapsed());
+        eprintln!(
+            "{} replicas found each other: ready after {:.0?}",
+            network.running.len(),
+            begin.elapsed()
+        );
         Ok(network)
     }
 
-    /// Accounts that pay, in each shard. Each has one payment under way, and those wait while their replica is down.
+    /// Accounts that pay, in each shard. Each has one payment under way, and those wait while their
+    /// replica is down.
     pub(super) fn payers(&self) -> u32 {
         self.options.rate * 30
     }
@@ -124,7 +139,8 @@ impl Network<'_> {
                 command.env("TOKIO_WORKER_THREADS", "1");
             }
             let log = self.home.path(&format!("{name}.log"));
-            self.running.insert(index, Process::spawn(&format!("node {name}"), command, Some(&log))?);
+            self.running
+                .insert(index, Process::spawn(&format!("node {name}"), command, Some(&log))?);
         }
         for index in indices {
             let ready: Ready = self.running[index].ready(2 * LONG)?;
@@ -153,8 +169,10 @@ impl Network<'_> {
     /// Waits until all running replicas are ready and connected to their partners.
     pub(super) fn wait_all(&mut self) -> Result<()> {
         self.running.values_mut().try_for_each(Process::check_running)?;
-        // Up to 27 replicas all connect to all. Above that, each connects to its shard and to its own seat in the others.
-        let (shards, replicas) = (usize::from(self.options.shards), usize::from(self.options.replicas));
+        // Up to 27 replicas all connect to all. Above that, each connects to its shard and to its
+        // own seat in the others.
+        let (shards, replicas) =
+            (usize::from(self.options.shards), usize::from(self.options.replicas));
         let partners = if self.count > 27 { shards + replicas - 2 } else { self.count - 1 };
         let urls = self.urls();
         for rpc in &urls {

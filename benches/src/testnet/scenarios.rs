@@ -24,14 +24,16 @@ const SECOND: Duration = Duration::from_secs(1);
 
 /// Kills one replica of every shard, again and again.
 pub(super) fn kill_random(network: &mut Network<'_>) -> Result<()> {
-    let below = |end: u8| u8::try_from(RandomState::new().hash_one(()) % u64::from(end)).unwrap_or(0);
+    let below =
+        |end: u8| u8::try_from(RandomState::new().hash_one(()) % u64::from(end)).unwrap_or(0);
     let replicas = network.options.replicas;
     under_load(network, network.options.seconds, "", |network, end| {
         sleep(5 * SECOND);
         // The checks at the end need all replicas.
         while Instant::now() + 10 * SECOND < end {
             let shards = (0..network.count).step_by(replicas.into());
-            let victims: Vec<usize> = shards.map(|first| first + usize::from(below(replicas))).collect();
+            let victims: Vec<usize> =
+                shards.map(|first| first + usize::from(below(replicas))).collect();
             victims.iter().try_for_each(|victim| network.kill(*victim))?;
             sleep(2 * SECOND);
             network.launch(&victims)?;
@@ -45,7 +47,8 @@ pub(super) fn kill_random(network: &mut Network<'_>) -> Result<()> {
     .map(drop)
 }
 
-/// Starts the first shard's last replica under load, then a follower. Both must reach the shard's state.
+/// Starts the first shard's last replica under load, then a follower. Both must reach the shard's
+/// state.
 pub(super) fn late(network: &mut Network<'_>) -> Result<()> {
     let (replica, follower) = (usize::from(network.options.replicas) - 1, network.count);
     // Payments go to replicas that are there from the start.
@@ -60,8 +63,11 @@ pub(super) fn late(network: &mut Network<'_>) -> Result<()> {
         Ok(())
     })?;
     let header = |index, epoch| {
-        let query = SnapshotQuery { shard: ShardWord(network.first_shard().into()), epoch, round: None };
-        eventually("a header", 10 * SECOND, || Client::new(network.url(index)).call::<GetSnapshot>(&query))
+        let query =
+            SnapshotQuery { shard: ShardWord(network.first_shard().into()), epoch, round: None };
+        eventually("a header", 10 * SECOND, || {
+            Client::new(network.url(index)).call::<GetSnapshot>(&query)
+        })
     };
     let first = header(0, None)?;
     for index in [replica, follower] {
@@ -74,10 +80,12 @@ pub(super) fn late(network: &mut Network<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Restarts the replicas one by one, as `docs/operate/upgrades.md` describes: twice from an older program, and else once.
+/// Restarts the replicas one by one, as `docs/operate/upgrades.md` describes: twice from an older
+/// program, and else once.
 pub(super) fn upgrade(network: &mut Network<'_>) -> Result<()> {
     let limits: &[bool] = if network.options.from.is_some() { &[true, false] } else { &[false] };
-    let seconds = network.options.seconds.max(u64::try_from(10 + 6 * limits.len() * network.count)?);
+    let seconds =
+        network.options.seconds.max(u64::try_from(10 + 6 * limits.len() * network.count)?);
     let mut restarts = Vec::new();
     // A payment waits for its own gateway, also while that restarts.
     let outcome = under_load(network, seconds, "--all-readers --give-up 30", |network, end| {
@@ -92,14 +100,18 @@ pub(super) fn upgrade(network: &mut Network<'_>) -> Result<()> {
                 old.signal(Signal::TERM);
                 ensure!(old.wait(LONG)?.success(), "{} did not stop cleanly", old.name);
                 network.launch(&[index])?;
-                let mut status = network.home.command(&format!("status --rpc {}", network.url(index)));
+                let mut status =
+                    network.home.command(&format!("status --rpc {}", network.url(index)));
                 eventually("a replica is ready after its restart", LONG, || output(&mut status))?;
                 restarts.push(begin.elapsed());
                 // The generator must subscribe to this replica again before the next one leaves.
                 sleep(SECOND);
             }
         }
-        ensure!(Instant::now() < end, "the load ended before the last restart: give more --seconds");
+        ensure!(
+            Instant::now() < end,
+            "the load ended before the last restart: give more --seconds"
+        );
         Ok(())
     })?;
     eprintln!("restarts took {restarts:.1?}");
@@ -107,40 +119,55 @@ pub(super) fn upgrade(network: &mut Network<'_>) -> Result<()> {
     ensure!(pause <= restart, "payments paused for longer than a restart takes");
     for rpc in network.urls() {
         let versions = BTreeSet::from_iter(probe::wire_versions(&rpc)?);
-        ensure!(versions == [Some(PROTOCOL_VERSION)].into(), "{rpc} uses the wire versions {versions:?}");
+        ensure!(
+            versions == [Some(PROTOCOL_VERSION)].into(),
+            "{rpc} uses the wire versions {versions:?}"
+        );
     }
     Ok(())
 }
 
-/// Replica 0/1 loses its disk and gets new keys, as `docs/operate/seats.md` describes. Then 0/0 is killed, so the shard
-/// depends on the new replica.
+/// Replica 0/1 loses its disk and gets new keys, as `docs/operate/seats.md` describes. Then 0/0 is
+/// killed, so the shard depends on the new replica.
 pub(super) fn replace(network: &mut Network<'_>) -> Result<()> {
-    let mut command = network.home.command(&format!("prove --json --rpc {}", network.url(network.count - 1)));
+    let mut command =
+        network.home.command(&format!("prove --json --rpc {}", network.url(network.count - 1)));
     command.arg("--circuits").args(&network.options.circuits);
     let mut prover = Process::spawn("the prover", command, Some(&network.home.path("prover.log")))?;
     verify_proof(network, &mut prover, "")?;
     let mut payment = String::new();
     // A gateway that stays, so that every payment's fate is known.
-    let outcome = under_load(network, network.options.seconds, "--gateway 2 --all-readers", |network, end| {
-        sleep(8 * SECOND);
-        pay_and_add(network, "before", "1")?;
-        probe::check_blames_nobody(&network.url(1))?;
-        network.kill(1)?;
-        replace_seat(network, end)?;
-        // The generator must subscribe to the new replica before its other reader leaves.
-        sleep(3 * SECOND);
-        probe::check_blames_nobody(&network.url(0))?;
-        network.kill(0)?;
-        payment = pay_and_add(network, "after", "2")?;
-        let left = end.saturating_duration_since(Instant::now());
-        ensure!(left >= 15 * SECOND, "too little load is left without replica 0/0: give more --seconds");
-        // The checks at the end need all replicas.
-        sleep(left.saturating_sub(10 * SECOND));
-        network.launch(&[0])
-    })?;
+    let outcome = under_load(
+        network,
+        network.options.seconds,
+        "--gateway 2 --all-readers",
+        |network, end| {
+            sleep(8 * SECOND);
+            pay_and_add(network, "before", "1")?;
+            probe::check_blames_nobody(&network.url(1))?;
+            network.kill(1)?;
+            replace_seat(network, end)?;
+            // The generator must subscribe to the new replica before its other reader leaves.
+            sleep(3 * SECOND);
+            probe::check_blames_nobody(&network.url(0))?;
+            network.kill(0)?;
+            payment = pay_and_add(network, "after", "2")?;
+            let left = end.saturating_duration_since(Instant::now());
+            ensure!(
+                left >= 15 * SECOND,
+                "too little load is left without replica 0/0: give more --seconds"
+            );
+            // The checks at the end need all replicas.
+            sleep(left.saturating_sub(10 * SECOND));
+            network.launch(&[0])
+        },
+    )?;
     all_final(&outcome)?;
     for receipt in ["before.receipt", "after.receipt"] {
-        eprint!("{}", smt(network, &format!("receipt verify {receipt} --genesis net/genesis.bin"))?);
+        eprint!(
+            "{}",
+            smt(network, &format!("receipt verify {receipt} --genesis net/genesis.bin"))?
+        );
     }
     verify_proof(network, &mut prover, &format!("--payment {payment}"))
 }
@@ -149,8 +176,12 @@ fn replace_seat(network: &mut Network<'_>, end: Instant) -> Result<()> {
     fs::remove_dir_all(network.home.state("0-1"))?;
     fs::remove_file(network.home.keys("0-1"))?;
     let begin = Instant::now();
-    let request = smt(network, "seat request --genesis net/genesis.bin --seat 0-1 --out net/keys/0-1b.key")?;
-    let fingerprint = request.lines().find_map(|line| line.strip_prefix("fingerprint ")).context("no fingerprint")?;
+    let request =
+        smt(network, "seat request --genesis net/genesis.bin --seat 0-1 --out net/keys/0-1b.key")?;
+    let fingerprint = request
+        .lines()
+        .find_map(|line| line.strip_prefix("fingerprint "))
+        .context("no fingerprint")?;
     network.names[1] = "0-1b".into();
     network.launch(&[1])?;
     let approve = "seat approve net/keys/0-1b.request --state";
@@ -169,26 +200,33 @@ fn replace_seat(network: &mut Network<'_>, end: Instant) -> Result<()> {
     Ok(())
 }
 
-/// Makes a payment and an operation in the first shard. Writes `NAME.receipt` and returns the payment's id.
+/// Makes a payment and an operation in the first shard. Writes `NAME.receipt` and returns the
+/// payment's id.
 fn pay_and_add(network: &Network<'_>, name: &str, sum: &str) -> Result<String> {
     let client = Client::new(network.url(2));
     let address = client.call::<GetNodeInfo>(&Empty {})?.object;
-    let paid = client.call_value("smt_faucet", json!({ "address": address, "amount": "1", "wait": "final" }))?;
+    let paid = client
+        .call_value("smt_faucet", json!({ "address": address, "amount": "1", "wait": "final" }))?;
     let text = |key: &str| paid[key].as_str().with_context(|| format!("no {key} in {paid}"));
     fs::write(network.home.path(&format!("{name}.receipt")), hex::decode(text("receipt")?)?)?;
-    let answer = smt(network, &format!("object call table add n 1 --rpc {} --wallet-dir wallet", network.url(1)))?;
+    let answer = smt(
+        network,
+        &format!("object call table add n 1 --rpc {} --wallet-dir wallet", network.url(1)),
+    )?;
     ensure!(answer.trim() == sum, "the operation answers {answer:?} instead of {sum}");
     eprintln!("{name}: a payment is final, and the operation 'add n 1' answers {sum}");
     Ok(text("id")?.to_owned())
 }
 
-/// Waits until replica 0/2 has the proof that `flags` ask for, and verifies it with the genesis hash alone.
+/// Waits until replica 0/2 has the proof that `flags` ask for, and verifies it with the genesis
+/// hash alone.
 fn verify_proof(network: &Network<'_>, prover: &mut Process, flags: &str) -> Result<()> {
     eprintln!("waiting for a proof {flags}");
     let hash = Client::new(network.url(2)).call::<GetNodeInfo>(&Empty {})?.genesis_hash;
     eventually("a proof", 15 * LONG, || {
         sleep(SECOND);
-        let fetched = smt(network, &format!("light fetch --rpc {} --out proof {flags}", network.url(2)));
+        let fetched =
+            smt(network, &format!("light fetch --rpc {} --out proof {flags}", network.url(2)));
         if prover.check_running().is_ok() { fetched.map(drop) } else { Ok(()) }
     })?;
     prover.check_running()?;
@@ -204,8 +242,11 @@ fn smt(network: &Network<'_>, line: &str) -> Result<String> {
 /// Fails if a payment was lost. Returns the longest pause of a shard's payments.
 fn all_final(outcome: &Outcome) -> Result<Duration> {
     let (offered, paid) = (outcome.counts.offered, outcome.counts.r#final);
-    let pause = Duration::from_secs_f64(outcome.pause_ms_max.context("no pause was measured")? / 1000.0);
-    eprintln!("{paid} of {offered} payments are final; longest pause of a shard's payments {pause:.0?}");
+    let pause =
+        Duration::from_secs_f64(outcome.pause_ms_max.context("no pause was measured")? / 1000.0);
+    eprintln!(
+        "{paid} of {offered} payments are final; longest pause of a shard's payments {pause:.0?}"
+    );
     ensure!(paid == offered, "payments were lost");
     Ok(pause)
 }

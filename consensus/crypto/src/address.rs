@@ -1,7 +1,8 @@
 //! Account addresses, their text form, and the names of shards.
 //!
-//! An address is read as a fraction in base 3: its *key path* is floor(key · 3ⁿ / 2²⁵⁶) written with n trits, most
-//! significant first. A shard's word is a prefix of key paths, so the shard of an account is read off its address.
+//! An address is read as a fraction in base 3: its *key path* is floor(key · 3ⁿ / 2²⁵⁶) written
+//! with n trits, most significant first. A shard's word is a prefix of key paths, so the shard of
+//! an account is read off its address.
 
 use crate::codec::invalid;
 use bech32::primitives::decode::{CheckedHrpstring, CheckedHrpstringError};
@@ -12,7 +13,8 @@ use std::io::Read;
 use std::ops::Range;
 use std::str::FromStr;
 
-/// Why text is not an address or a shard word. A refused address is never repeated: it may be a secret in the wrong place.
+/// Why text is not an address or a shard word. A refused address is never repeated: it may be a
+/// secret in the wrong place.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum AddressError {
@@ -83,8 +85,8 @@ pub struct Address(pub [u8; 32]);
 crate::hash::map_key!(Address);
 
 impl Address {
-    /// The address of an object: the first 16 bytes of a hash, then their complement. Finding a key with such an address takes 2¹²⁸ hashes, so no
-    /// key can spend from it.
+    /// The address of an object: the first 16 bytes of a hash, then their complement. Finding a key
+    /// with such an address takes 2¹²⁸ hashes, so no key can spend from it.
     #[must_use]
     pub fn of_object(mut hash: [u8; 32]) -> Address {
         let (first, second) = hash.split_at_mut(16);
@@ -98,7 +100,8 @@ impl Address {
         Address::of_object(self.0) == *self
     }
 
-    /// The first nine trits of its key path. Objects of one family share a shard, however large the network is.
+    /// The first nine trits of its key path. Objects of one family share a shard, however large the
+    /// network is.
     #[must_use]
     pub fn family(&self) -> ShardAddress {
         self.shard(ShardAddress::MAX_LEVEL)
@@ -121,9 +124,10 @@ impl Address {
         let hrp = Hrp::parse(&prefix).ok_or(AddressError::Prefix)?;
         let checked = CheckedHrpstring::new::<Bech32m>(text).map_err(|e| match e {
             CheckedHrpstringError::Checksum(_) => AddressError::Checksum,
-            _ => {
-                AddressError::Form("it is too long, mixes upper and lower case, or has a character that no address has")
-            }
+            _ => AddressError::Form(
+                "it is too long, mixes upper and lower case, or has a character that no address \
+                 has",
+            ),
         })?;
         let got = checked.data_part_ascii_no_checksum().len();
         if got != DATA_CHARACTERS {
@@ -142,7 +146,8 @@ impl Address {
         }
     }
 
-    /// The shard of `level` (at most 9) that holds this account: the first `level` trits of its key path.
+    /// The shard of `level` (at most 9) that holds this account: the first `level` trits of its key
+    /// path.
     #[must_use]
     #[inline]
     pub fn shard(&self, level: u8) -> ShardAddress {
@@ -151,11 +156,15 @@ impl Address {
         }
         let level = level.min(ShardAddress::MAX_LEVEL);
         let count = ShardAddress::count(level);
-        // key · 3^level, 64 bits at a time from the low end; what is carried out of the top is the whole part.
+        // key · 3^level, 64 bits at a time from the low end; what is carried out of the top is the
+        // whole part.
         let mut carry = 0u128;
         for limb in self.0.as_chunks::<8>().0.iter().rev() {
             // count ≤ 3⁹ and carry < count: below 2^64 · 3⁹.
-            carry = u128::from(u64::from_be_bytes(*limb)).saturating_mul(count.into()).saturating_add(carry) >> 64;
+            carry = u128::from(u64::from_be_bytes(*limb))
+                .saturating_mul(count.into())
+                .saturating_add(carry)
+                >> 64;
         }
         ShardAddress { level, index: u32::try_from(carry).unwrap_or(u32::MAX) }
     }
@@ -170,7 +179,8 @@ impl fmt::Debug for Address {
     }
 }
 
-/// A shard, or a triangle above it: a word of up to 9 trits, written `0.2.1`; the empty word is `root`.
+/// A shard, or a triangle above it: a word of up to 9 trits, written `0.2.1`; the empty word is
+/// `root`.
 ///
 /// Ordered by level, then as a number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize)]
@@ -189,7 +199,11 @@ impl ShardAddress {
     /// The word of `level` trits whose value is `index`; `None` if there is none.
     #[must_use]
     pub const fn new(level: u8, index: u32) -> Option<ShardAddress> {
-        if level <= Self::MAX_LEVEL && index < Self::count(level) { Some(ShardAddress { level, index }) } else { None }
+        if level <= Self::MAX_LEVEL && index < Self::count(level) {
+            Some(ShardAddress { level, index })
+        } else {
+            None
+        }
     }
 
     /// 3^level for levels up to 9; the count of level 9 above.
@@ -226,12 +240,16 @@ impl ShardAddress {
 
     /// The words of `level` that begin with this one, in order.
     pub fn shards(self, level: u8) -> impl Iterator<Item = ShardAddress> {
-        self.indices(level).filter_map(move |index| ShardAddress::new(level, u32::try_from(index).ok()?))
+        self.indices(level)
+            .filter_map(move |index| ShardAddress::new(level, u32::try_from(index).ok()?))
     }
 
-    /// The first candidate of each shard of `level`, in shard order. For n shards that takes about n · ln n random candidates, where a
-    /// search for each shard would take n².
-    pub fn first_of_each<T>(level: u8, mut candidates: impl Iterator<Item = (Address, T)>) -> Vec<T> {
+    /// The first candidate of each shard of `level`, in shard order. For n shards that takes about
+    /// n · ln n random candidates, where a search for each shard would take n².
+    pub fn first_of_each<T>(
+        level: u8,
+        mut candidates: impl Iterator<Item = (Address, T)>,
+    ) -> Vec<T> {
         let (mut found, count) = (std::collections::BTreeMap::new(), Self::all(level).count());
         while found.len() < count
             && let Some((address, candidate)) = candidates.next()

@@ -1,15 +1,18 @@
 //! EdDSA-Poseidon on BabyJubJub, equal to circomlib's `EdDSAPoseidonVerifier` and circomlibjs.
 //!
-//! The curve is a·x² + y² = 1 + d·x²·y² over the scalar field of BN254, a = 168700, d = 168696, with a group of order
-//! 8·l. A signature (R, S) of m under A is valid iff S < l and S·B₈ = R + Poseidon(Rx, Ry, Ax, Ay, m)·(8·A), where B₈
-//! generates the subgroup of order l, and 8·A ≠ 0 (the circuit refuses a small-order key the same way).
+//! The curve is a·x² + y² = 1 + d·x²·y² over the scalar field of BN254, a = 168700, d = 168696,
+//! with a group of order 8·l. A signature (R, S) of m under A is valid iff S < l and S·B₈ = R +
+//! Poseidon(Rx, Ry, Ax, Ay, m)·(8·A), where B₈ generates the subgroup of order l, and 8·A ≠ 0 (the
+//! circuit refuses a small-order key the same way).
 //!
-//! Arithmetic is arkworks' `ark-ed-on-bn254`: the same curve written with a = 1, by X = √a·x. The map keeps sums, so
-//! only the two borders (packing, and the hash over x) convert.
+//! Arithmetic is arkworks' `ark-ed-on-bn254`: the same curve written with a = 1, by X = √a·x. The
+//! map keeps sums, so only the two borders (packing, and the hash over x) convert.
 //!
-//! A check is of the same few keys again and again, those of committees: [`JubKeyCache`] remembers multiples of them.
+//! A check is of the same few keys again and again, those of committees: [`JubKeyCache`] remembers
+//! multiples of them.
 //!
-//! Neither arkworks' scalar multiplication nor the comb is constant time. Only a replica signs with these keys, once per epoch.
+//! Neither arkworks' scalar multiplication nor the comb is constant time. Only a replica signs with
+//! these keys, once per epoch.
 #![expect(clippy::arithmetic_side_effects, reason = "field and group operations do not overflow")]
 
 use super::cache::Cache;
@@ -28,14 +31,19 @@ use std::sync::{Arc, LazyLock};
 use zeroize::Zeroize;
 
 /// √168700, the smaller root; its choice cancels out, since both borders use it.
-const SQRT_A: Base = MontFp!("7214280148105020021932206872019688659210616427216992810330019057549499971851");
+const SQRT_A: Base =
+    MontFp!("7214280148105020021932206872019688659210616427216992810330019057549499971851");
 /// 1 / √168700.
-const SQRT_A_INVERSE: Base = MontFp!("2957874849018779266517920829765869116077630550401372566248359756137677864698");
+const SQRT_A_INVERSE: Base =
+    MontFp!("2957874849018779266517920829765869116077630550401372566248359756137677864698");
 /// d / a, the other form's d.
-const D_OVER_A: Base = MontFp!("9706598848417545097372247223557719406784115219466060233080913168975159366771");
+const D_OVER_A: Base =
+    MontFp!("9706598848417545097372247223557719406784115219466060233080913168975159366771");
 /// circomlib's B₈.
-const BASE8_X: Base = MontFp!("5299619240641551281634865583518297030282874472190772894086521144482721001553");
-const BASE8_Y: Base = MontFp!("16950150798460657717958625567821834550301663161624707787222815936182638968203");
+const BASE8_X: Base =
+    MontFp!("5299619240641551281634865583518297030282874472190772894086521144482721001553");
+const BASE8_Y: Base =
+    MontFp!("16950150798460657717958625567821834550301663161624707787222815936182638968203");
 
 impl Point for EdwardsProjective {
     type Kept = EdwardsAffine;
@@ -54,7 +62,9 @@ impl Point for EdwardsProjective {
         EdwardsProjective::normalize_batch(&points)
     }
 }
-const _: () = assert!(EdwardsProjective::TEETH * EdwardsProjective::SPACING >= Scalar::MODULUS_BIT_SIZE as usize);
+const _: () = assert!(
+    EdwardsProjective::TEETH * EdwardsProjective::SPACING >= Scalar::MODULUS_BIT_SIZE as usize
+);
 
 static BASE: LazyLock<Comb<EdwardsProjective>> = LazyLock::new(|| Comb::new(base8()));
 
@@ -157,11 +167,15 @@ impl Prepared {
         // `from_bigint` refuses S ≥ l: S and S + l would both pass the equation.
         let s = Scalar::from_bigint(little_endian(signature.0.last_chunk()?))?;
         let minus_k = -challenge(&r, &self.key, message);
-        Some(multiples([(&BASE, scalar_bytes(s)), (&self.eight, scalar_bytes(minus_k))]) == r.into_group())
+        Some(
+            multiples([(&BASE, scalar_bytes(s)), (&self.eight, scalar_bytes(minus_k))])
+                == r.into_group(),
+        )
     }
 }
 
-/// A bounded memory of keys and their multiples, 4 KiB a key once it is used: it spares a check half of its cost.
+/// A bounded memory of keys and their multiples, 4 KiB a key once it is used: it spares a check
+/// half of its cost.
 #[derive(Debug)]
 pub struct JubKeyCache(Cache<Option<Arc<Prepared>>>);
 
@@ -173,7 +187,8 @@ impl JubKeyCache {
     }
 }
 
-/// A packed BabyJubJub public key: canonical bytes; whether they are a key one may use says [`JubPublicKey::is_valid`].
+/// A packed BabyJubJub public key: canonical bytes; whether they are a key one may use says
+/// [`JubPublicKey::is_valid`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize)]
 pub struct JubPublicKey([u8; 32]);
 
@@ -195,11 +210,13 @@ impl JubPublicKey {
         &self.0
     }
 
-    /// Whether this is a point of the curve, of the prime-order subgroup, and not the neutral one. Asked when a committee
-    /// is built. Cost: well under 1 ms.
+    /// Whether this is a point of the curve, of the prime-order subgroup, and not the neutral one.
+    /// Asked when a committee is built. Cost: well under 1 ms.
     #[must_use]
     pub fn is_valid(&self) -> bool {
-        unpack(&self.0).is_some_and(|point| !point.is_zero() && point.is_in_correct_subgroup_assuming_on_curve())
+        unpack(&self.0).is_some_and(|point| {
+            !point.is_zero() && point.is_in_correct_subgroup_assuming_on_curve()
+        })
     }
 
     /// The point's x and y as the circuit takes them; `None` if the bytes are no curve point.
@@ -209,7 +226,8 @@ impl JubPublicKey {
         Some((x.into(), y.into()))
     }
 
-    /// Whether `signature` is valid for `message`, exactly as the circuit decides it. Cost: well under 1 ms.
+    /// Whether `signature` is valid for `message`, exactly as the circuit decides it. Cost: well
+    /// under 1 ms.
     #[must_use]
     pub fn verify(&self, message: &Field, signature: &JubSignature) -> bool {
         Prepared::new(self).is_some_and(|key| key.check(message, signature).unwrap_or(false))
@@ -217,7 +235,12 @@ impl JubPublicKey {
 
     /// [`JubPublicKey::verify`] with a key that `cache` knows or will know.
     #[must_use]
-    pub fn verify_cached(&self, message: &Field, signature: &JubSignature, cache: &JubKeyCache) -> bool {
+    pub fn verify_cached(
+        &self,
+        message: &Field,
+        signature: &JubSignature,
+        cache: &JubKeyCache,
+    ) -> bool {
         let key = cache.0.get(&self.0, || Prepared::new(self).map(Arc::new));
         key.is_some_and(|key| key.check(message, signature).unwrap_or(false))
     }
@@ -256,8 +279,8 @@ pub struct JubSecretKey {
 }
 
 impl JubSecretKey {
-    /// The key of `seed`: 64 bytes of BLAKE3 in its own context, little endian, mod l; a counter byte after the seed
-    /// moves on from the zero scalar (chance 2⁻²⁵¹).
+    /// The key of `seed`: 64 bytes of BLAKE3 in its own context, little endian, mod l; a counter
+    /// byte after the seed moves on from the zero scalar (chance 2⁻²⁵¹).
     #[must_use]
     pub fn from_seed(mut seed: [u8; 32]) -> JubSecretKey {
         let mut counter = 0u8;
@@ -280,7 +303,8 @@ impl JubSecretKey {
         self.public
     }
 
-    /// Signs `message`. The nonce is a hash of seed and message: no randomness, and no two messages share one.
+    /// Signs `message`. The nonce is a hash of seed and message: no randomness, and no two messages
+    /// share one.
     #[must_use]
     pub fn sign(&self, message: &Field) -> JubSignature {
         let nonce = wide(CONTEXT_JUB_NONCE, &[&self.seed, message.as_bytes()]);

@@ -5,10 +5,11 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 type Entry<V> = Option<([u8; 32], V)>;
 
-/// A fixed number of slots, each with a lock of its own. The first bytes of a key choose its slot; a new key replaces the one there.
+/// A fixed number of slots, each with a lock of its own. The first bytes of a key choose its slot;
+/// a new key replaces the one there.
 ///
-/// It holds only what `compute` returned for the same bytes, so nobody can make it answer falsely. Flooding it with keys costs others no
-/// more than having no cache.
+/// It holds only what `compute` returned for the same bytes, so nobody can make it answer falsely.
+/// Flooding it with keys costs others no more than having no cache.
 pub struct Cache<V>(Box<[Mutex<Entry<V>>]>);
 
 impl<V: Clone> Cache<V> {
@@ -21,9 +22,13 @@ impl<V: Clone> Cache<V> {
     fn slot(&self, key: &[u8; 32]) -> Option<MutexGuard<'_, Entry<V>>> {
         let [a, b, c, d, e, f, g, h, ..] = *key;
         let first = u64::from_le_bytes([a, b, c, d, e, f, g, h]);
-        let index = first.checked_rem(self.0.len() as u64).and_then(|index| usize::try_from(index).ok());
-        // An entry is replaced at once, so a thread that panicked while it held the lock has left a whole one.
-        index.and_then(|index| self.0.get(index)).map(|slot| slot.lock().unwrap_or_else(PoisonError::into_inner))
+        let index =
+            first.checked_rem(self.0.len() as u64).and_then(|index| usize::try_from(index).ok());
+        // An entry is replaced at once, so a thread that panicked while it held the lock has left a
+        // whole one.
+        index
+            .and_then(|index| self.0.get(index))
+            .map(|slot| slot.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// What is remembered for `key`.

@@ -1,8 +1,8 @@
 //! The canonical byte form: borsh with bounds.
 //!
-//! borsh has fixed order, fixed width, little endian, and one form per value. Decoding refuses trailing bytes, any list
-//! longer than its bound (before allocating for it), and whatever a type's own rule refuses; so
-//! `to_bytes(from_bytes(b)) == b` for every accepted `b`.
+//! borsh has fixed order, fixed width, little endian, and one form per value. Decoding refuses
+//! trailing bytes, any list longer than its bound (before allocating for it), and whatever a type's
+//! own rule refuses; so `to_bytes(from_bytes(b)) == b` for every accepted `b`.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io::{Error, ErrorKind, Read, Write};
@@ -49,7 +49,11 @@ pub trait Canonical: BorshSerialize + BorshDeserialize {
         }
         borsh::from_slice(bytes).map_err(|e| {
             let text = e.to_string();
-            if text.contains(WEAK_KEY) { DecodeError::WeakKey } else { DecodeError::Malformed(text) }
+            if text.contains(WEAK_KEY) {
+                DecodeError::WeakKey
+            } else {
+                DecodeError::Malformed(text)
+            }
         })
     }
 }
@@ -133,7 +137,8 @@ impl<T: BorshDeserialize, const MAX: usize> BorshDeserialize for Bounded<T, MAX>
         if count > MAX {
             return Err(invalid("list longer than its bound"));
         }
-        // Items come from the input one by one, so a false count costs at most this first reservation.
+        // Items come from the input one by one, so a false count costs at most this first
+        // reservation.
         let mut items = Vec::with_capacity(count.min(64));
         for _ in 0..count {
             items.push(T::deserialize_reader(reader)?);

@@ -1,4 +1,5 @@
-//! Multiples of points that are used again and again: base points, and the keys of committees (Lim and Lee's comb).
+//! Multiples of points that are used again and again: base points, and the keys of committees (Lim
+//! and Lee's comb).
 //!
 //! Not constant time: for points and scalars that everybody may know.
 #![expect(clippy::arithmetic_side_effects, reason = "group operations do not overflow")]
@@ -39,12 +40,17 @@ impl<P: Point> Comb<P> {
 
     /// The sum for the bits `at`, `at` + SPACING, … of a scalar.
     fn sum(&self, scalar: &[u8; 32], at: usize) -> Option<&P::Kept> {
-        let bit = |position: usize| scalar.get(position / 8).map_or(0, |byte| usize::from(byte >> (position % 8) & 1));
-        self.0.get((0..P::TEETH).fold(0, |index, tooth| index | bit(at + tooth * P::SPACING) << tooth))
+        let bit = |position: usize| {
+            scalar.get(position / 8).map_or(0, |byte| usize::from(byte >> (position % 8) & 1))
+        };
+        self.0.get(
+            (0..P::TEETH).fold(0, |index, tooth| index | bit(at + tooth * P::SPACING) << tooth),
+        )
     }
 }
 
-/// Σ scalar·point, scalars little endian. Cost: SPACING doublings, and as many additions for each point.
+/// Σ scalar·point, scalars little endian. Cost: SPACING doublings, and as many additions for each
+/// point.
 pub(super) fn multiples<P: Point, const N: usize>(terms: [(&Comb<P>, [u8; 32]); N]) -> P {
     let mut total = P::zero();
     for at in (0..P::SPACING).rev() {
@@ -62,10 +68,17 @@ mod tests {
     use ark_ec::PrimeGroup as _;
     use ark_ed_on_bn254::{EdwardsProjective, Fr};
     use ark_ff::{BigInteger as _, PrimeField as _};
-    use curve25519_dalek::{constants::ED25519_BASEPOINT_POINT, edwards::EdwardsPoint, scalar::Scalar};
+    use curve25519_dalek::{
+        constants::ED25519_BASEPOINT_POINT, edwards::EdwardsPoint, scalar::Scalar,
+    };
 
     /// 0, 1, −1 and whatever 3^1000 is, by the library's own multiplication.
-    fn agree<P: Point + PartialEq, S: Copy>(one: P, scalars: [S; 4], bytes: fn(S) -> [u8; 32], times: fn(P, S) -> P) {
+    fn agree<P: Point + PartialEq, S: Copy>(
+        one: P,
+        scalars: [S; 4],
+        bytes: fn(S) -> [u8; 32],
+        times: fn(P, S) -> P,
+    ) {
         let other = times(one, scalars[3]);
         let combs = [one, other].map(Comb::new);
         for a in scalars {
@@ -89,6 +102,11 @@ mod tests {
 
         let some = (0..1000).fold(Scalar::ONE, |product, _| product * Scalar::from(3u8));
         let scalars = [Scalar::ZERO, Scalar::ONE, -Scalar::ONE, some];
-        agree::<EdwardsPoint, _>(ED25519_BASEPOINT_POINT, scalars, |s| s.to_bytes(), |point, scalar| point * scalar);
+        agree::<EdwardsPoint, _>(
+            ED25519_BASEPOINT_POINT,
+            scalars,
+            |s| s.to_bytes(),
+            |point, scalar| point * scalar,
+        );
     }
 }

@@ -1,15 +1,16 @@
 //! ed25519 under [ZIP-215](https://zips.z.cash/zip-0215) rules, single and in batches.
 //!
-//! ZIP-215 says exactly which signatures are valid: `A` and `R` may be any encoding of any curve point, `S` is below
-//! the group order, and the equation is checked times the cofactor. Batch and single check then accept the same set,
-//! so replicas that verify one way and the other never disagree.
+//! ZIP-215 says exactly which signatures are valid: `A` and `R` may be any encoding of any curve
+//! point, `S` is below the group order, and the equation is checked times the cofactor. Batch and
+//! single check then accept the same set, so replicas that verify one way and the other never
+//! disagree.
 //!
-//! One rule is added: a key of small order is refused when it is decoded, since anyone can sign for it. Whether the
-//! bytes are a curve point at all is decided at the first check and not at decoding: it costs a square root
-//! (about 4 µs), and the check needs it anyway.
+//! One rule is added: a key of small order is refused when it is decoded, since anyone can sign for
+//! it. Whether the bytes are a curve point at all is decided at the first check and not at
+//! decoding: it costs a square root (about 4 µs), and the check needs it anyway.
 //!
-//! [`batch`] checks many signatures with one equation. [`lanes`] evaluates it eight points at a time where the processor can. [`KeyCache`]
-//! keeps the points of keys.
+//! [`batch`] checks many signatures with one equation. [`lanes`] evaluates it eight points at a
+//! time where the processor can. [`KeyCache`] keeps the points of keys.
 
 mod batch;
 #[cfg(target_arch = "x86_64")]
@@ -37,9 +38,10 @@ use batch::Engine;
 /// A signature to check: the key, the signed digest and the signature.
 pub type Item = (PublicKey, Digest, Signature);
 
-/// The seven `y` (little endian, sign bit clear) under which a point of small order can be written; with either sign
-/// bit they make 14 encodings. The group of order 8 has y = 0, 1, −1 and ±y₈; 0 and 1 fit below 2²⁵⁵ once more as p
-/// and p + 1. Encodings with the sign bit set at x = 0 are among the 14: ZIP-215 accepts them as points.
+/// The seven `y` (little endian, sign bit clear) under which a point of small order can be written;
+/// with either sign bit they make 14 encodings. The group of order 8 has y = 0, 1, −1 and ±y₈; 0
+/// and 1 fit below 2²⁵⁵ once more as p and p + 1. Encodings with the sign bit set at x = 0 are
+/// among the 14: ZIP-215 accepts them as points.
 const SMALL_ORDER_Y: [[u8; 32]; 7] = [
     first_byte(0x00),
     first_byte(0x01),
@@ -47,12 +49,14 @@ const SMALL_ORDER_Y: [[u8; 32]; 7] = [
     below_two_to_255(0xed),
     below_two_to_255(0xee),
     [
-        0xc7, 0x17, 0x6a, 0x70, 0x3d, 0x4d, 0xd8, 0x4f, 0xba, 0x3c, 0x0b, 0x76, 0x0d, 0x10, 0x67, 0x0f, 0x2a, 0x20,
-        0x53, 0xfa, 0x2c, 0x39, 0xcc, 0xc6, 0x4e, 0xc7, 0xfd, 0x77, 0x92, 0xac, 0x03, 0x7a,
+        0xc7, 0x17, 0x6a, 0x70, 0x3d, 0x4d, 0xd8, 0x4f, 0xba, 0x3c, 0x0b, 0x76, 0x0d, 0x10, 0x67,
+        0x0f, 0x2a, 0x20, 0x53, 0xfa, 0x2c, 0x39, 0xcc, 0xc6, 0x4e, 0xc7, 0xfd, 0x77, 0x92, 0xac,
+        0x03, 0x7a,
     ],
     [
-        0x26, 0xe8, 0x95, 0x8f, 0xc2, 0xb2, 0x27, 0xb0, 0x45, 0xc3, 0xf4, 0x89, 0xf2, 0xef, 0x98, 0xf0, 0xd5, 0xdf,
-        0xac, 0x05, 0xd3, 0xc6, 0x33, 0x39, 0xb1, 0x38, 0x02, 0x88, 0x6d, 0x53, 0xfc, 0x05,
+        0x26, 0xe8, 0x95, 0x8f, 0xc2, 0xb2, 0x27, 0xb0, 0x45, 0xc3, 0xf4, 0x89, 0xf2, 0xef, 0x98,
+        0xf0, 0xd5, 0xdf, 0xac, 0x05, 0xd3, 0xc6, 0x33, 0x39, 0xb1, 0x38, 0x02, 0x88, 0x6d, 0x53,
+        0xfc, 0x05,
     ],
 ];
 
@@ -77,7 +81,8 @@ fn is_small_order(bytes: &[u8; 32]) -> bool {
     SMALL_ORDER_Y.contains(&y)
 }
 
-/// An ed25519 public key that is not of small order. May be no curve point: then nothing verifies under it.
+/// An ed25519 public key that is not of small order. May be no curve point: then nothing verifies
+/// under it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize)]
 pub struct PublicKey([u8; 32]);
 
@@ -112,8 +117,9 @@ impl PublicKey {
         })
     }
 
-    /// [`PublicKey::verify`] for a committee member, with cached multiples of its key: 40 to 72 KiB a key, for about 1,000 keys. Cost: two
-    /// thirds of [`PublicKey::verify_cached`], less with AVX-512 IFMA. Not for keys that others choose freely.
+    /// [`PublicKey::verify`] for a committee member, with cached multiples of its key: 40 to 72 KiB
+    /// a key, for about 1,000 keys. Cost: two thirds of [`PublicKey::verify_cached`], less with
+    /// AVX-512 IFMA. Not for keys that others choose freely.
     #[must_use]
     pub fn verify_member(&self, message: &[u8], signature: &Signature) -> bool {
         self.multiples().is_some_and(|key| self.verify_with(&key, &BASE, message, signature))
@@ -135,14 +141,22 @@ impl PublicKey {
     }
 
     /// The same with these multiples of the key and of B, which must be of one kind.
-    fn verify_with(&self, key: &Multiples, base: &Multiples, message: &[u8], signature: &Signature) -> bool {
+    fn verify_with(
+        &self,
+        key: &Multiples,
+        base: &Multiples,
+        message: &[u8],
+        signature: &Signature,
+    ) -> bool {
         let Some((minus_k, s, r)) = self.equation(message, signature) else { return false };
         match (key, base) {
             (Multiples::Comb(key), Multiples::Comb(base)) => {
                 is_nonce(multiples([(key, minus_k.to_bytes()), (base, s.to_bytes())]), r)
             }
             #[cfg(target_arch = "x86_64")]
-            (Multiples::Lanes(key), Multiples::Lanes(base)) => lanes::is_small_fixed([(key, minus_k), (base, s)], &r),
+            (Multiples::Lanes(key), Multiples::Lanes(base)) => {
+                lanes::is_small_fixed([(key, minus_k), (base, s)], &r)
+            }
             #[cfg(target_arch = "x86_64")]
             _ => self.verify(message, signature),
         }
@@ -150,7 +164,11 @@ impl PublicKey {
 
     /// −k, S and R of the equation 8·(S·B − k·A − R) = 0. `None` if S is not below the group order.
     #[allow(clippy::arithmetic_side_effects, reason = "scalars: no result is out of range")]
-    fn equation(&self, message: &[u8], signature: &Signature) -> Option<(Scalar, Scalar, [u8; 32])> {
+    fn equation(
+        &self,
+        message: &[u8],
+        signature: &Signature,
+    ) -> Option<(Scalar, Scalar, [u8; 32])> {
         let (r, s) = signature.halves();
         let s = Option::<Scalar>::from(Scalar::from_canonical_bytes(s))?;
         Some((-batch::challenge(&r, self, message), s, r))
@@ -208,7 +226,9 @@ impl Point for EdwardsPoint {
 /// Whether `r` is a point R with 8·(sum − R) = 0.
 #[allow(clippy::arithmetic_side_effects, reason = "points: no result is out of range")]
 fn is_nonce(sum: EdwardsPoint, r: [u8; 32]) -> bool {
-    CompressedEdwardsY(r).decompress().is_some_and(|nonce| (sum - nonce).mul_by_cofactor().is_identity())
+    CompressedEdwardsY(r)
+        .decompress()
+        .is_some_and(|nonce| (sum - nonce).mul_by_cofactor().is_identity())
 }
 
 /// Multiples of a point that is used again and again.
@@ -232,13 +252,15 @@ impl Multiples {
 /// Multiples of B.
 static BASE: LazyLock<Multiples> = LazyLock::new(|| Multiples::new(ED25519_BASEPOINT_POINT));
 
-/// Multiples of committees' keys. Not a [`Cache`]: two keys in one of its slots would cost milliseconds for each signature.
+/// Multiples of committees' keys. Not a [`Cache`]: two keys in one of its slots would cost
+/// milliseconds for each signature.
 static MEMBERS: Mutex<BTreeMap<PublicKey, Arc<Multiples>>> = Mutex::new(BTreeMap::new());
 
 /// Most keys in [`MEMBERS`].
 const MEMBERS_MAX: usize = 1024;
 
-/// A bounded cache of decompressed keys, about 220 bytes each. It saves 4 of the 37 µs of a single check.
+/// A bounded cache of decompressed keys, about 220 bytes each. It saves 4 of the 37 µs of a single
+/// check.
 #[derive(Debug)]
 pub struct KeyCache(Cache<Option<EdwardsPoint>>);
 
@@ -281,15 +303,16 @@ pub struct SecretKey {
 }
 
 impl SecretKey {
-    /// The key of RFC 8032 for `seed`. Should that key be of small order (chance about 2⁻²⁵⁰), the seed is replaced by
-    /// its hash until it is not, and [`SecretKey::seed`] gives the replacement.
+    /// The key of RFC 8032 for `seed`. Should that key be of small order (chance about 2⁻²⁵⁰), the
+    /// seed is replaced by its hash until it is not, and [`SecretKey::seed`] gives the replacement.
     #[must_use]
     pub fn from_seed(mut seed: [u8; 32]) -> SecretKey {
         loop {
             let mut key = SigningKey::from(seed);
             if let Ok(public) = PublicKey::from_bytes(key.verification_key().into()) {
                 let secret = SecretKey { key, public };
-                // `SigningKey` is `Copy`: this wipes the local copy, the one in `secret` goes in `drop`.
+                // `SigningKey` is `Copy`: this wipes the local copy, the one in `secret` goes in
+                // `drop`.
                 key.zeroize();
                 seed.zeroize();
                 return secret;
@@ -336,8 +359,9 @@ impl fmt::Debug for SecretKey {
     }
 }
 
-/// Whether **all** signatures are valid: what single checks say of each, with chance 2⁻¹²⁸ of being wrong. An empty
-/// batch is valid. Cost: a signature of 1,024 about 4 µs with AVX-512 IFMA, 8 µs with plain AVX-512, 16 µs with AVX2.
+/// Whether **all** signatures are valid: what single checks say of each, with chance 2⁻¹²⁸ of being
+/// wrong. An empty batch is valid. Cost: a signature of 1,024 about 4 µs with AVX-512 IFMA, 8 µs
+/// with plain AVX-512, 16 µs with AVX2.
 #[must_use]
 pub fn verify_batch(items: &[Item]) -> bool {
     match items {
@@ -347,8 +371,9 @@ pub fn verify_batch(items: &[Item]) -> bool {
     }
 }
 
-/// [`verify_batch`] that looks keys up in `cache` where that is faster than computing: 12 µs a signature without AVX-512.
-/// With it, only small batches use the cache: in others, eight keys take their roots at once.
+/// [`verify_batch`] that looks keys up in `cache` where that is faster than computing: 12 µs a
+/// signature without AVX-512. With it, only small batches use the cache: in others, eight keys take
+/// their roots at once.
 #[must_use]
 pub fn verify_batch_cached(items: &[Item], cache: &KeyCache) -> bool {
     match items {
@@ -370,11 +395,11 @@ pub fn has_lanes() -> bool {
 /// Size of the groups in which [`verify_each`] looks for the false signatures of a failed batch.
 const GROUP: usize = 32;
 
-/// Which signatures are valid, in order. One batch check if all are; else one more over groups of 32, and single
-/// checks within the groups that fail.
+/// Which signatures are valid, in order. One batch check if all are; else one more over groups of
+/// 32, and single checks within the groups that fail.
 ///
-/// Two levels and not a full bisection: whoever sends only false signatures makes us pay about twice the single
-/// checks, where bisection would cost log₂ n times.
+/// Two levels and not a full bisection: whoever sends only false signatures makes us pay about
+/// twice the single checks, where bisection would cost log₂ n times.
 #[must_use]
 pub fn verify_each(items: &[Item]) -> Vec<bool> {
     each(items, verify_batch)

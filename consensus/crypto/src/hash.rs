@@ -1,7 +1,8 @@
 //! [`Digest`] and the table of hash domains.
 //!
-//! Every hash outside the trie is BLAKE3 in derive-key mode with a context of its own, so that no byte string means
-//! two things. The trie hashes fixed 128-byte nodes with tags of its own (see `smt-trie`).
+//! Every hash outside the trie is BLAKE3 in derive-key mode with a context of its own, so that no
+//! byte string means two things. The trie hashes fixed 128-byte nodes with tags of its own (see
+//! `smt-trie`).
 
 use blake3::hazmat::{ContextKey, HasherExt as _, hash_derive_key_context};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -12,7 +13,8 @@ use std::sync::LazyLock;
 #[derive(Clone, Copy, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct Digest(pub [u8; 32]);
 
-/// Makes a type of 32 bytes a fast key for maps: its halves are compared and hashed as numbers. The order is that of the bytes.
+/// Makes a type of 32 bytes a fast key for maps: its halves are compared and hashed as numbers. The
+/// order is that of the bytes.
 macro_rules! map_key {
     ($name:ty) => {
         impl Ord for $name {
@@ -90,7 +92,8 @@ impl fmt::Display for Digest {
 
 macro_rules! domains {
     ($($(#[$doc:meta])* $name:ident = $context:literal;)*) => {
-        /// What a hashed byte string is. The context strings are part of the protocol: changing one changes the network.
+        /// What a hashed byte string is. The context strings are part of the protocol: changing one
+        /// changes the network.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         pub enum Domain { $($(#[$doc])* $name,)* }
 
@@ -170,9 +173,11 @@ domains! {
     Handshake = "smt 2026-11-20 handshake";
     /// An operation without its signature: its id, and what the caller signs.
     Operation = "smt 2026-12-22 operation";
-    /// A credit, or an operation's outcome and events: the key of its leaf in its epoch's transaction trie.
+    /// A credit, or an operation's outcome and events: the key of its leaf in its epoch's
+    /// transaction trie.
     Record = "smt 2026-12-30 history record";
-    /// A payer's key and an idempotency key. The first bytes are the nonce of the payment that they name.
+    /// A payer's key and an idempotency key. The first bytes are the nonce of the payment that they
+    /// name.
     IdempotencyKey = "smt 2026-12-30 idempotency key";
     /// An item of a log entry as a leaf of its tree.
     EntryItem = "smt 2026-12-22 log item";
@@ -192,7 +197,8 @@ domains! {
     Object = "smt 2026-12-22 object";
     /// A program: the bytes of its module.
     Program = "smt 2026-12-22 program";
-    /// An object and the number of one of its messages: the id of that message. Also the id of a message: the id of its reply.
+    /// An object and the number of one of its messages: the id of that message. Also the id of a
+    /// message: the id of its reply.
     ObjectPayment = "smt 2026-12-22 object payment";
     /// An object and the ordinal at which a call from its queue has run: the id of that operation.
     DueCall = "smt 2026-12-22 due call";
@@ -204,7 +210,8 @@ domains! {
     Login = "smt 2026-12-28 login";
 }
 
-/// Hashes `bytes` in `domain`. Cost: one BLAKE3 derive-key hash; the context key is derived each time from cache.
+/// Hashes `bytes` in `domain`. Cost: one BLAKE3 derive-key hash; the context key is derived each
+/// time from cache.
 #[must_use]
 pub fn hash(domain: Domain, bytes: &[u8]) -> Digest {
     let mut hasher = hasher(domain);
@@ -216,10 +223,15 @@ pub fn hash(domain: Domain, bytes: &[u8]) -> Digest {
 #[must_use]
 #[inline]
 pub fn hasher(domain: Domain) -> blake3::Hasher {
-    // Deriving a context key costs two compressions; a payment path hashes many small strings in few domains.
-    static KEYS: LazyLock<Vec<ContextKey>> =
-        LazyLock::new(|| Domain::ALL.iter().map(|domain| hash_derive_key_context(domain.context())).collect());
-    let key = KEYS.get(domain as usize).copied().unwrap_or_else(|| hash_derive_key_context(domain.context()));
+    // Deriving a context key costs two compressions; a payment path hashes many small strings in
+    // few domains.
+    static KEYS: LazyLock<Vec<ContextKey>> = LazyLock::new(|| {
+        Domain::ALL.iter().map(|domain| hash_derive_key_context(domain.context())).collect()
+    });
+    let key = KEYS
+        .get(domain as usize)
+        .copied()
+        .unwrap_or_else(|| hash_derive_key_context(domain.context()));
     blake3::Hasher::new_from_context_key(&key)
 }
 
@@ -236,9 +248,14 @@ mod tests {
 
     #[test]
     fn digests_have_the_order_of_their_bytes() {
-        let with = |at: usize, byte: u8| Digest(std::array::from_fn(|index| if index == at { byte } else { 1 }));
-        let all: Vec<Digest> = (0..32).flat_map(|at| [0, 1, 2, 255].map(|byte| with(at, byte))).collect();
-        assert!(all.iter().all(|one| all.iter().all(|other| one.cmp(other) == one.0.cmp(&other.0))));
+        let with = |at: usize, byte: u8| {
+            Digest(std::array::from_fn(|index| if index == at { byte } else { 1 }))
+        };
+        let all: Vec<Digest> =
+            (0..32).flat_map(|at| [0, 1, 2, 255].map(|byte| with(at, byte))).collect();
+        assert!(
+            all.iter().all(|one| all.iter().all(|other| one.cmp(other) == one.0.cmp(&other.0)))
+        );
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Hashes, keys, signatures and addresses, and the canonical bytes that are hashed and signed.
 //!
-//! Knows nothing of the protocol's records: `smt-types` defines those and re-exports this crate as `smt_types::crypto`.
+//! Knows nothing of the protocol's records: `smt-types` defines those and re-exports this crate as
+//! `smt_types::crypto`.
 //!
 //! | module | holds | used for |
 //! | --- | --- | --- |
@@ -10,7 +11,10 @@
 //! | [`address`] | [`Address`], the hash of a key, and the shard that it falls into | accounts |
 //! | [`poseidon`](mod@poseidon) | [`Field`] and Poseidon over BN254 | digests that a circuit recomputes |
 //! | [`babyjub`] | EdDSA-Poseidon on BabyJubJub | snapshot headers, for the circuit |
-#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
+#![cfg_attr(
+    test,
+    allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")
+)]
 
 pub mod address;
 pub mod babyjub;
@@ -27,12 +31,14 @@ pub use babyjub::{JubKeyCache, JubPublicKey, JubSecretKey, JubSignature};
 pub use cache::Cache;
 pub use codec::{Bounded, Canonical, DecodeError};
 pub use ed25519::{
-    KeyCache, PublicKey, SecretKey, Signature, verify_batch, verify_batch_cached, verify_each, verify_each_cached,
+    KeyCache, PublicKey, SecretKey, Signature, verify_batch, verify_batch_cached, verify_each,
+    verify_each_cached,
 };
 pub use hash::{Digest, Domain};
 pub use poseidon::{Field, poseidon, poseidon_many};
 
-/// BLAKE3 derive-key context: an ed25519 seed to the one that replaces it if the first gives a weak key.
+/// BLAKE3 derive-key context: an ed25519 seed to the one that replaces it if the first gives a weak
+/// key.
 const CONTEXT_RESEED: &str = "smt 2026-11-20 ed25519 seed after a weak one";
 /// BLAKE3 derive-key context: a batch of signatures to the coefficients of its check.
 const CONTEXT_BATCH_CHECK: &str = "smt 2026-11-20 ed25519 batch check";
@@ -43,7 +49,8 @@ const CONTEXT_JUB_NONCE: &str = "smt 2026-11-20 babyjubjub nonce";
 
 /// The contexts beside [`Domain`]. None of them hashes a record of the protocol.
 #[cfg(test)]
-const CONTEXTS: [&str; 4] = [CONTEXT_RESEED, CONTEXT_BATCH_CHECK, CONTEXT_JUB_SCALAR, CONTEXT_JUB_NONCE];
+const CONTEXTS: [&str; 4] =
+    [CONTEXT_RESEED, CONTEXT_BATCH_CHECK, CONTEXT_JUB_SCALAR, CONTEXT_JUB_NONCE];
 
 #[cfg(test)]
 mod tests {

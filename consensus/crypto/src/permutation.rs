@@ -1,14 +1,18 @@
 //! Poseidon's permutation, with the matrices of its partial rounds in sparse form.
 //!
-//! A partial round raises one element to the fifth power, so whatever mixes the others alone may as well be done before it. Each
-//! round's matrix N is the product of a sparse one, (n₀₀, v; w, 1), and of (1, 0; 0, N̂), which goes into the matrix before; constants of
-//! all elements but the first go the other way, into the round after. What remains is 2t − 1 products a partial round instead of t²: for
-//! 12 inputs a quarter of the work. Source: Grassi et al., "Poseidon" (2021), appendix B.
+//! A partial round raises one element to the fifth power, so whatever mixes the others alone may as
+//! well be done before it. Each round's matrix N is the product of a sparse one, (n₀₀, v; w, 1),
+//! and of (1, 0; 0, N̂), which goes into the matrix before; constants of all elements but the first
+//! go the other way, into the round after. What remains is 2t − 1 products a partial round instead
+//! of t²: for 12 inputs a quarter of the work. Source: Grassi et al., "Poseidon" (2021), appendix
+//! B.
 #![expect(clippy::arithmetic_side_effects, reason = "field operations do not overflow")]
 #![expect(clippy::indexing_slicing, reason = "all sizes are the permutation's width, or one less")]
 
 use ark_bn254::{Fr, FrConfig};
-use ark_ff::{AdditiveGroup as _, BigInt, BigInteger as _, Field as _, MontConfig as _, PrimeField as _};
+use ark_ff::{
+    AdditiveGroup as _, BigInt, BigInteger as _, Field as _, MontConfig as _, PrimeField as _,
+};
 use std::iter::zip;
 
 type Matrix = Vec<Vec<Fr>>;
@@ -19,8 +23,9 @@ const FULL_ROUNDS: usize = 8;
 /// The partial rounds for 1 to 12 inputs.
 const PARTIAL_ROUNDS: [usize; 12] = [56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65];
 
-/// For each width from 2 to 13, this has a row of constants for each round, and then the rows of the matrix. Elements are big endian.
-/// `vectors_types.py` writes and checks the file. As Rust code, these numbers would triple the time to compile this crate.
+/// For each width from 2 to 13, this has a row of constants for each round, and then the rows of
+/// the matrix. Elements are big endian. `vectors_types.py` writes and checks the file. As Rust
+/// code, these numbers would triple the time to compile this crate.
 const PARAMETERS: &[u8] = include_bytes!("poseidon/parameters.bin");
 
 const ELEMENT_BYTES: usize = 32;
@@ -45,7 +50,8 @@ struct Partial {
 }
 
 impl Permutation {
-    /// With circom's parameters, for 1 to 12 inputs; `None` for other numbers. Cost: up to some 10 ms.
+    /// With circom's parameters, for 1 to 12 inputs; `None` for other numbers. Cost: up to some 10
+    /// ms.
     pub(super) fn new(inputs: usize) -> Option<Permutation> {
         let (mut constants, matrix) = parameters(inputs)?;
         let mut after = constants.split_off(constants.len() - FULL_ROUNDS / 2);
@@ -56,7 +62,11 @@ impl Permutation {
             let inner: Matrix = next[1..].iter().map(|row| row[1..].to_vec()).collect();
             let mut row = vec![next[0][0]];
             row.extend(solve_left(&inner, &next[0][1..]));
-            partial.push(Partial { constant: Fr::ZERO, row, column: next[1..].iter().map(|row| row[0]).collect() });
+            partial.push(Partial {
+                constant: Fr::ZERO,
+                row,
+                column: next[1..].iter().map(|row| row[0]).collect(),
+            });
             let moved = times(&inner, &constants[1..]);
             constants[1..].copy_from_slice(&moved);
             next = before(&inner, &matrix);
@@ -97,15 +107,19 @@ impl Permutation {
     }
 }
 
-/// Reads the constants of each round and the matrix. Returns `None` unless there are 1 to 12 inputs.
+/// Reads the constants of each round and the matrix. Returns `None` unless there are 1 to 12
+/// inputs.
 fn parameters(inputs: usize) -> Option<(Matrix, Matrix)> {
     let rounds = FULL_ROUNDS + *PARTIAL_ROUNDS.get(inputs.checked_sub(1)?)?;
     let width = inputs + 1;
-    let skipped: usize =
-        zip(2..width, PARTIAL_ROUNDS).map(|(width, partial)| (FULL_ROUNDS + partial + width) * width).sum();
-    let rows = PARAMETERS[skipped * ELEMENT_BYTES..].chunks(width * ELEMENT_BYTES).take(rounds + width);
-    let mut constants: Matrix =
-        rows.map(|row| row.chunks(ELEMENT_BYTES).map(Fr::from_be_bytes_mod_order).collect()).collect();
+    let skipped: usize = zip(2..width, PARTIAL_ROUNDS)
+        .map(|(width, partial)| (FULL_ROUNDS + partial + width) * width)
+        .sum();
+    let rows =
+        PARAMETERS[skipped * ELEMENT_BYTES..].chunks(width * ELEMENT_BYTES).take(rounds + width);
+    let mut constants: Matrix = rows
+        .map(|row| row.chunks(ELEMENT_BYTES).map(Fr::from_be_bytes_mod_order).collect())
+        .collect();
     let matrix = constants.split_off(rounds);
     Some((constants, matrix))
 }
@@ -121,8 +135,9 @@ fn fifth(x: Fr) -> Fr {
     x * x.square().square()
 }
 
-/// Σ aᵢ·bᵢ, at most 16 products. They are added as they are and reduced once, which halves the work: in Montgomery form, with R = 2^256,
-/// an element is below p < 0.19·R, so sixteen products stay below 0.58·R², and what the reduction leaves below 0.77·R.
+/// Σ aᵢ·bᵢ, at most 16 products. They are added as they are and reduced once, which halves the
+/// work: in Montgomery form, with R = 2^256, an element is below p < 0.19·R, so sixteen products
+/// stay below 0.58·R², and what the reduction leaves below 0.77·R.
 #[expect(clippy::cast_possible_truncation, reason = "the lower and the upper half of 128 bits")]
 fn dot(a: &[Fr], b: &[Fr]) -> Fr {
     debug_assert!(a.len() <= 16);
@@ -132,7 +147,9 @@ fn dot(a: &[Fr], b: &[Fr]) -> Fr {
         for i in 0..4 {
             let mut carry = 0;
             for j in 0..4 {
-                let wide = u128::from(a.0.0[i]) * u128::from(b.0.0[j]) + u128::from(product[i + j]) + carry;
+                let wide = u128::from(a.0.0[i]) * u128::from(b.0.0[j])
+                    + u128::from(product[i + j])
+                    + carry;
                 product[i + j] = wide as u64;
                 carry = wide >> 64;
             }
@@ -190,11 +207,13 @@ fn before(inner: &Matrix, matrix: &Matrix) -> Matrix {
     product
 }
 
-/// x with x · `matrix` = `want`, by elimination. The matrices here can be inverted: the tests make all of them.
+/// x with x · `matrix` = `want`, by elimination. The matrices here can be inverted: the tests make
+/// all of them.
 fn solve_left(matrix: &Matrix, want: &[Fr]) -> Vec<Fr> {
     let size = want.len();
     // Equation j: the sum of x_i · matrix[i][j] is want[j].
-    let mut rows: Matrix = (0..size).map(|j| matrix.iter().map(|row| row[j]).chain([want[j]]).collect()).collect();
+    let mut rows: Matrix =
+        (0..size).map(|j| matrix.iter().map(|row| row[j]).chain([want[j]]).collect()).collect();
     for pivot in 0..size {
         if let Some(other) = (pivot..size).find(|other| rows[*other][pivot] != Fr::ZERO) {
             rows.swap(pivot, other);
@@ -224,7 +243,10 @@ mod tests {
         for inputs in 1..=12u8 {
             let want = get_poseidon_parameters::<Fr>(inputs + 1).unwrap();
             let (constants, matrix) = parameters(usize::from(inputs)).unwrap();
-            assert_eq!((FULL_ROUNDS, constants.len()), (want.full_rounds, want.full_rounds + want.partial_rounds));
+            assert_eq!(
+                (FULL_ROUNDS, constants.len()),
+                (want.full_rounds, want.full_rounds + want.partial_rounds)
+            );
             assert_eq!(constants.concat(), want.ark, "{inputs} inputs");
             assert_eq!(matrix, want.mds, "{inputs} inputs");
             count += want.ark.len() + want.width * want.width;
@@ -251,7 +273,8 @@ mod tests {
     #[test]
     fn every_width_is_the_plain_permutation() {
         for inputs in 1..=12 {
-            let (mut plain, sparse) = (Poseidon::<Fr>::new_circom(inputs).unwrap(), Permutation::new(inputs).unwrap());
+            let (mut plain, sparse) =
+                (Poseidon::<Fr>::new_circom(inputs).unwrap(), Permutation::new(inputs).unwrap());
             let mut elements: Vec<Fr> = (0..inputs as u64).map(Fr::from).collect();
             for _ in 0..8 {
                 let hash = sparse.hash(&elements);

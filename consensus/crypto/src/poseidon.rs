@@ -1,6 +1,8 @@
-//! Poseidon over the scalar field of BN254 with circom's parameters (x⁵, 8 full rounds), and its field elements.
+//! Poseidon over the scalar field of BN254 with circom's parameters (x⁵, 8 full rounds), and its
+//! field elements.
 //!
-//! The constants are circomlib's. Tests compare each with light-poseidon's, and circomlibjs vectors pin the results.
+//! The constants are circomlib's. Tests compare each with light-poseidon's, and circomlibjs vectors
+//! pin the results.
 
 use super::permutation::Permutation;
 use crate::Digest;
@@ -15,8 +17,8 @@ use std::sync::OnceLock;
 /// The field's modulus p, big endian:
 /// 21888242871839275222246405745257275088548364400416034343698204186575808495617.
 pub const MODULUS: [u8; 32] = [
-    0x30, 0x64, 0x4e, 0x72, 0xe1, 0x31, 0xa0, 0x29, 0xb8, 0x50, 0x45, 0xb6, 0x81, 0x81, 0x58, 0x5d, 0x28, 0x33, 0xe8,
-    0x48, 0x79, 0xb9, 0x70, 0x91, 0x43, 0xe1, 0xf5, 0x93, 0xf0, 0x00, 0x00, 0x01,
+    0x30, 0x64, 0x4e, 0x72, 0xe1, 0x31, 0xa0, 0x29, 0xb8, 0x50, 0x45, 0xb6, 0x81, 0x81, 0x58, 0x5d,
+    0x28, 0x33, 0xe8, 0x48, 0x79, 0xb9, 0x70, 0x91, 0x43, 0xe1, 0xf5, 0x93, 0xf0, 0x00, 0x00, 0x01,
 ];
 
 /// Inputs one Poseidon hash takes at most.
@@ -35,7 +37,11 @@ impl Field {
     /// # Errors
     /// [`DecodeError::Malformed`] for a number that is not below the modulus.
     pub fn from_bytes(bytes: [u8; 32]) -> Result<Field, DecodeError> {
-        if bytes < MODULUS { Ok(Field(bytes)) } else { Err(DecodeError::Malformed("field element ≥ p".into())) }
+        if bytes < MODULUS {
+            Ok(Field(bytes))
+        } else {
+            Err(DecodeError::Malformed("field element ≥ p".into()))
+        }
     }
 
     /// The bytes, big endian.
@@ -60,11 +66,14 @@ impl Field {
         Field(bytes)
     }
 
-    /// A digest as two numbers of 128 bits: bytes 0–15 and bytes 16–31, each big endian. One element cannot hold it.
+    /// A digest as two numbers of 128 bits: bytes 0–15 and bytes 16–31, each big endian. One
+    /// element cannot hold it.
     #[must_use]
     pub fn from_digest_halves(digest: &Digest) -> (Field, Field) {
         let whole = &digest.0;
-        let half = |part: Option<&[u8; 16]>| Field::from_u128(part.map_or(0, |bytes| u128::from_be_bytes(*bytes)));
+        let half = |part: Option<&[u8; 16]>| {
+            Field::from_u128(part.map_or(0, |bytes| u128::from_be_bytes(*bytes)))
+        };
         (half(whole.first_chunk()), half(whole.last_chunk()))
     }
 
@@ -83,16 +92,20 @@ impl Field {
     #[must_use]
     pub fn from_ark(value: &Fr) -> Field {
         let mut bytes = [0; 32];
-        for (out, limb) in bytes.as_chunks_mut::<8>().0.iter_mut().zip(value.into_bigint().0.iter().rev()) {
+        for (out, limb) in
+            bytes.as_chunks_mut::<8>().0.iter_mut().zip(value.into_bigint().0.iter().rev())
+        {
             *out = limb.to_be_bytes();
         }
         Field(bytes)
     }
 
-    /// Reads a decimal string below the modulus, without sign or leading zero, as circom's tools write numbers.
+    /// Reads a decimal string below the modulus, without sign or leading zero, as circom's tools
+    /// write numbers.
     #[must_use]
     pub fn from_decimal(text: &str) -> Option<Field> {
-        let plain = !text.is_empty() && text.len() <= 77 && text.bytes().all(|b| b.is_ascii_digit());
+        let plain =
+            !text.is_empty() && text.len() <= 77 && text.bytes().all(|b| b.is_ascii_digit());
         if !plain || (text.len() > 1 && text.starts_with('0')) {
             return None;
         }
@@ -145,11 +158,12 @@ impl fmt::Debug for Field {
 }
 
 /// The permutations for 1 to 12 inputs, each made when it is first needed.
-static PERMUTATIONS: [OnceLock<Option<Permutation>>; MAX_INPUTS] = [const { OnceLock::new() }; MAX_INPUTS];
+static PERMUTATIONS: [OnceLock<Option<Permutation>>; MAX_INPUTS] =
+    [const { OnceLock::new() }; MAX_INPUTS];
 
-/// Poseidon of `1..=12` elements, equal to circomlib's `Poseidon(n)` and circomlibjs' `poseidon([..])`.
-/// The number of inputs is checked when the call is compiled; [`poseidon_many`] takes any number.
-/// Cost: about 20 µs for 2 inputs, 110 µs for 12.
+/// Poseidon of `1..=12` elements, equal to circomlib's `Poseidon(n)` and circomlibjs'
+/// `poseidon([..])`. The number of inputs is checked when the call is compiled; [`poseidon_many`]
+/// takes any number. Cost: about 20 µs for 2 inputs, 110 µs for 12.
 #[must_use]
 pub fn poseidon<const N: usize>(inputs: &[Field; N]) -> Field {
     const { assert!(N >= 1 && N <= MAX_INPUTS, "Poseidon takes 1 to 12 inputs") };
@@ -160,15 +174,17 @@ pub fn poseidon<const N: usize>(inputs: &[Field; N]) -> Field {
     Field::from_ark(&permute(&elements))
 }
 
-/// [`poseidon`] of a number of elements that is known only at run time. `None` unless there are 1 to 12.
+/// [`poseidon`] of a number of elements that is known only at run time. `None` unless there are 1
+/// to 12.
 #[must_use]
 pub fn poseidon_slice(inputs: &[Field]) -> Option<Field> {
     let hash = || Field::from_ark(&permute(&inputs.iter().map(Field::to_ark).collect::<Vec<_>>()));
     (1..=MAX_INPUTS).contains(&inputs.len()).then(hash)
 }
 
-/// Poseidon of any number of elements: h₀ = the number, hᵢ₊₁ = Poseidon(hᵢ, the next up to 11 elements), the last hᵢ is
-/// the result; of no elements it is Poseidon(0). The number stands first, so that no list continues another.
+/// Poseidon of any number of elements: h₀ = the number, hᵢ₊₁ = Poseidon(hᵢ, the next up to 11
+/// elements), the last hᵢ is the result; of no elements it is Poseidon(0). The number stands first,
+/// so that no list continues another.
 #[must_use]
 pub fn poseidon_many(inputs: &[Field]) -> Field {
     let mut state = Fr::from(u64::try_from(inputs.len()).unwrap_or(u64::MAX));
@@ -190,7 +206,9 @@ const CHUNK: usize = 11;
 /// `elements`: 1 to 12; all callers in this crate keep to that.
 pub(crate) fn permute(elements: &[Fr]) -> Fr {
     let index = elements.len().saturating_sub(1);
-    let made = PERMUTATIONS.get(index).and_then(|made| made.get_or_init(|| Permutation::new(elements.len())).as_ref());
+    let made = PERMUTATIONS
+        .get(index)
+        .and_then(|made| made.get_or_init(|| Permutation::new(elements.len())).as_ref());
     match made {
         Some(permutation) => permutation.hash(elements),
         None => unreachable!("there are permutations for 1 to 12 inputs"),

@@ -1,11 +1,13 @@
-//! Collects the summaries that replicas have signed for one triangle and round, until enough of them agree.
+//! Collects the summaries that replicas have signed for one triangle and round, until enough of
+//! them agree.
 
 use crate::summary::{SignedSummary, Summary};
 use smt_consensus::planted::{Bug, planted};
 use smt_types::message::NodeId;
 use smt_types::{Bounded, Digest};
 
-/// Different summaries that one replica may sign for a triangle and round: it folds again if more parts arrive.
+/// Different summaries that one replica may sign for a triangle and round: it folds again if more
+/// parts arrive.
 pub const CLAIMS_MAX: usize = 2;
 
 /// Agreeing claims that are passed on at most.
@@ -54,13 +56,18 @@ impl Claims {
         believed(self.agreeing())
     }
 
-    /// Whether the last claim contradicts them. Honest replicas speak until they lead, so some of their claims may have been lost.
+    /// Whether the last claim contradicts them. Honest replicas speak until they lead, so some of
+    /// their claims may have been lost.
     pub(crate) fn is_disputed(&self) -> bool {
         self.all.last().is_some_and(|(digest, _)| Some(*digest) != self.agreed)
     }
 
     fn agreeing(&self) -> impl Iterator<Item = &SignedSummary> {
-        self.all.iter().filter(|(digest, _)| Some(*digest) == self.agreed).map(|(_, signed)| signed).take(SETTLED_MAX)
+        self.all
+            .iter()
+            .filter(|(digest, _)| Some(*digest) == self.agreed)
+            .map(|(_, signed)| signed)
+            .take(SETTLED_MAX)
     }
 
     fn count(&self) -> Option<Digest> {
@@ -77,10 +84,12 @@ impl Claims {
     }
 }
 
-/// Agreeing claims about a triangle, as one response carries them. Two are enough, unless other claims contradict them.
+/// Agreeing claims about a triangle, as one response carries them. Two are enough, unless other
+/// claims contradict them.
 pub type Settled = Bounded<SignedSummary, SETTLED_MAX>;
 
-/// The summary they agree on. A lower `open` means that its signer has received more. One signer may lie, so the second lowest counts.
+/// The summary they agree on. A lower `open` means that its signer has received more. One signer
+/// may lie, so the second lowest counts.
 #[must_use]
 pub fn summary_of(settled: &Settled) -> Option<&Summary> {
     believed(settled.iter())

@@ -1,4 +1,5 @@
-//! One replica's part in the hierarchy: what it has heard of each round, what it folds, says and asks.
+//! One replica's part in the hierarchy: what it has heard of each round, what it folds, says and
+//! asks.
 
 use crate::claims::{Claims, Settled, summary_of};
 use crate::message::{Message, Verified};
@@ -41,8 +42,8 @@ pub enum Effect {
     Send(NodeId, Message),
     /// Gossip on the topic of this triangle.
     Publish(ShardAddress, Message),
-    /// A triangle that this replica is in, and its three parts; again if they have changed. The root is the cut. In a network of one shard it has
-    /// no parts.
+    /// A triangle that this replica is in, and its three parts; again if they have changed. The
+    /// root is the cut. In a network of one shard it has no parts.
     Folded(Box<(Summary, Vec<Summary>)>),
     /// A round has ended. Whether its money adds up to the genesis supply; if not, what there is.
     Checked(u64, Result<(), u128>),
@@ -66,7 +67,8 @@ pub struct Params {
 }
 
 impl Params {
-    /// For a network with epochs of this length. Long epochs are for slow machines, on which early repeats would only add work.
+    /// For a network with epochs of this length. Long epochs are for slow machines, on which early
+    /// repeats would only add work.
     #[must_use]
     pub fn new(epoch_us: u64) -> Params {
         Params {
@@ -135,16 +137,27 @@ pub struct Hierarchy {
 
 impl std::fmt::Debug for Hierarchy {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Hierarchy").field("me", &self.me).field("rounds", &self.rounds).finish_non_exhaustive()
+        f.debug_struct("Hierarchy")
+            .field("me", &self.me)
+            .field("rounds", &self.rounds)
+            .finish_non_exhaustive()
     }
 }
 
 impl Hierarchy {
     /// A replica that begins now.
     #[must_use]
-    pub fn new(me: NodeId, network: Arc<Network>, signer: Box<dyn Signer>, params: Params, now: u64) -> Hierarchy {
+    pub fn new(
+        me: NodeId,
+        network: Arc<Network>,
+        signer: Box<dyn Signer>,
+        params: Params,
+        now: u64,
+    ) -> Hierarchy {
         let above = (1..me.shard.level()).filter_map(|level| me.shard.prefix(level)?.siblings());
-        let genesis = above.flatten().filter_map(|triangle| Some((triangle, at_genesis(&network, triangle)?)));
+        let genesis = above
+            .flatten()
+            .filter_map(|triangle| Some((triangle, at_genesis(&network, triangle)?)));
         Hierarchy {
             triad: Triad::new(&network, &me.shard),
             committee: network.committee(me.shard).cloned(),
@@ -183,7 +196,10 @@ impl Hierarchy {
         for (number, round) in std::mem::replace(&mut self.rounds, kept) {
             if let Some(total) = round.folded.get(&0).map(|root| root.whole.total()) {
                 let wanted = u128::from(self.network.supply.0);
-                out.push(Effect::Checked(number, if total == wanted { Ok(()) } else { Err(total) }));
+                out.push(Effect::Checked(
+                    number,
+                    if total == wanted { Ok(()) } else { Err(total) },
+                ));
             }
         }
         let mut wake = self.end_of(current.saturating_add(1));
@@ -215,7 +231,8 @@ impl Hierarchy {
         self.wake = self.wake.min(time);
     }
 
-    // --- messages -------------------------------------------------------------------------------------------------
+    // ---
+    // messages -------------------------------------------------------------------------------------------------
 
     fn on_message(&mut self, now: u64, from: NodeId, message: Message, out: &mut Vec<Effect>) {
         match message {
@@ -226,13 +243,16 @@ impl Hierarchy {
             }
             Message::Summary(signed) => self.hear(now, *signed),
             Message::Settled(settled) => {
-                let Some((triangle, round)) = summary_of(&settled).map(|summary| (summary.triangle, summary.round))
+                let Some((triangle, round)) =
+                    summary_of(&settled).map(|summary| (summary.triangle, summary.round))
                 else {
                     return;
                 };
                 if round >= self.oldest(now) {
                     settled.into_inner().into_iter().for_each(|signed| self.hear(now, signed));
-                } else if self.is_beside(&triangle) && self.newest(&triangle).is_none_or(|known| known.round < round) {
+                } else if self.is_beside(&triangle)
+                    && self.newest(&triangle).is_none_or(|known| known.round < round)
+                {
                     self.newest.insert(triangle, settled);
                     self.rounds.values_mut().for_each(|round| round.look = 0);
                 }
@@ -240,10 +260,15 @@ impl Hierarchy {
             Message::Ask(word, number) if word.level() == self.me.shard.level() => {
                 let end = self.end_of(number);
                 let shown = self.triad.stands(&word, end).into_iter().flat_map(Standing::headers);
-                out.extend(shown.map(|header| Effect::Send(from, Message::Header(Box::new(header.clone())))));
+                out.extend(
+                    shown.map(|header| {
+                        Effect::Send(from, Message::Header(Box::new(header.clone())))
+                    }),
+                );
             }
             Message::Ask(word, number) => {
-                let claimed = self.rounds.get(&number).and_then(|round| round.claims.get(&word)?.settled());
+                let claimed =
+                    self.rounds.get(&number).and_then(|round| round.claims.get(&word)?.settled());
                 let settled = claimed.or_else(|| self.newest.get(&word).cloned());
                 out.extend(settled.map(|settled| Effect::Send(from, Message::Settled(settled))));
             }
@@ -270,7 +295,9 @@ impl Hierarchy {
             let is_closing = number == self.oldest(now) && number > self.first;
             let round = self.rounds.entry(number).or_default();
             let claims = round.claims.entry(triangle).or_default();
-            if is_closing && claims.summary().is_some_and(|settled| !settled.is_same_state(&signed.summary)) {
+            if is_closing
+                && claims.summary().is_some_and(|settled| !settled.is_same_state(&signed.summary))
+            {
                 return;
             }
             round.look = 0;
@@ -283,7 +310,8 @@ impl Hierarchy {
         }
     }
 
-    // --- a round --------------------------------------------------------------------------------------------------
+    // --- a
+    // round --------------------------------------------------------------------------------------------------
 
     /// Folds as far up as the parts are known.
     fn attend(&mut self, now: u64, number: u64, out: &mut Vec<Effect>) {
@@ -307,7 +335,8 @@ impl Hierarchy {
                     parts.push(part);
                 }
             }
-            let known = self.rounds.get(&number).and_then(|round| round.folded.get(&parent.level()));
+            let known =
+                self.rounds.get(&number).and_then(|round| round.folded.get(&parent.level()));
             if known.is_none_or(|known| known.parts != parts) {
                 let Ok(parts) = <[Summary; 3]>::try_from(parts) else { return };
                 let Some(whole) = Summary::fold(number, &parts) else { return };
@@ -330,11 +359,16 @@ impl Hierarchy {
         }
         let (stand_in, shown) = if is_shard {
             let Some(standing) = self.triad.stands(word, end) else {
-                // Later headers have displaced that of this round. A dishonest shard can do that at will, so the cut must not wait for it.
+                // Later headers have displaced that of this round. A dishonest shard can do that at
+                // will, so the cut must not wait for it.
                 let folds = round.into_iter().flat_map(|round| round.folded.values());
-                let before =
-                    folds.flat_map(|fold| fold.parts.iter().chain([&fold.whole])).find(|part| part.triangle == *word);
-                return before.cloned().or_else(|| self.triad.oldest(word, number)).map_or(Part::Missing, Part::Known);
+                let before = folds
+                    .flat_map(|fold| fold.parts.iter().chain([&fold.whole]))
+                    .find(|part| part.triangle == *word);
+                return before
+                    .cloned()
+                    .or_else(|| self.triad.oldest(word, number))
+                    .map_or(Part::Missing, Part::Known);
             };
             let summary = standing.summary(number);
             let Some(since_us) = standing.silent_since_us() else { return Part::Known(summary) };
@@ -343,7 +377,11 @@ impl Hierarchy {
             if let Some(claims) = round.and_then(|round| round.claims.get(word))
                 && let Some(summary) = claims.summary().cloned()
             {
-                return if claims.is_disputed() { Part::StandIn(summary) } else { Part::Known(summary) };
+                return if claims.is_disputed() {
+                    Part::StandIn(summary)
+                } else {
+                    Part::Known(summary)
+                };
             }
             let newest = self.newest(word);
             let shown = newest.map_or(0, |summary| summary.round);
@@ -354,7 +392,10 @@ impl Hierarchy {
             (newest.or_else(|| self.genesis.get(word)).cloned(), shown)
         };
         let is_away = number >= shown.max(self.first).saturating_add(AWAY_ROUNDS);
-        let patience = self.params.silence_us.saturating_add(self.params.level_us.saturating_mul(height.into()));
+        let patience = self
+            .params
+            .silence_us
+            .saturating_add(self.params.level_us.saturating_mul(height.into()));
         let until = end.saturating_add(patience);
         if !is_away && now < until {
             self.look_at(until);
@@ -364,8 +405,16 @@ impl Hierarchy {
     }
 
     /// Notes a triangle as it stands by now.
-    fn fold(&mut self, now: u64, number: u64, whole: Summary, parts: Vec<Summary>, out: &mut Vec<Effect>) {
-        let known = self.rounds.get(&number).and_then(|round| round.folded.get(&whole.triangle.level()));
+    fn fold(
+        &mut self,
+        now: u64,
+        number: u64,
+        whole: Summary,
+        parts: Vec<Summary>,
+        out: &mut Vec<Effect>,
+    ) {
+        let known =
+            self.rounds.get(&number).and_then(|round| round.folded.get(&whole.triangle.level()));
         if known.is_some_and(|known| known.whole == whole && known.parts == parts) {
             return;
         }
@@ -377,7 +426,9 @@ impl Hierarchy {
             None => {
                 let wave = self.wave(&whole.triangle, number);
                 let spread = if wave > 0 { self.spread(number) } else { 0 };
-                let due = now.saturating_add(self.params.wave_us.saturating_mul(wave)).saturating_add(spread);
+                let due = now
+                    .saturating_add(self.params.wave_us.saturating_mul(wave))
+                    .saturating_add(spread);
                 (due, Some(due))
             }
         };
@@ -391,19 +442,24 @@ impl Hierarchy {
         u64::from((before / SPEAKERS).saturating_add(1).ilog2())
     }
 
-    /// How many replicas of a triangle speak before this one. The shards take turns from a drawn one on, each with a drawn replica.
+    /// How many replicas of a triangle speak before this one. The shards take turns from a drawn
+    /// one on, each with a drawn replica.
     fn rank(&self, triangle: &ShardAddress, number: u64) -> Option<u64> {
         let NodeId { shard, replica } = self.me;
         let turn = |of: &ShardAddress, place: u64, count: u64| {
             let lot = self.lots.hash_one((number, triangle.level(), of.level(), of.index()));
             lot.checked_rem(count)?.checked_add(place)?.checked_rem(count)
         };
-        // With the word read backwards, consecutive shards are in different parts: a dead part silences only a third of a wave.
+        // With the word read backwards, consecutive shards are in different parts: a dead part
+        // silences only a third of a wave.
         let mut trits = (triangle.level()..shard.level()).rev().filter_map(|at| shard.trit(at));
-        let place = trits.try_fold(0u64, |place, trit| place.checked_mul(3)?.checked_add(trit.into()))?;
+        let place =
+            trits.try_fold(0u64, |place, trit| place.checked_mul(3)?.checked_add(trit.into()))?;
         let shards = u64::from(ShardAddress::count(shard.level().checked_sub(triangle.level())?));
         let size = u64::try_from(self.committee.as_ref()?.size()).ok()?;
-        turn(&shard, replica.0.into(), size)?.checked_mul(shards)?.checked_add(turn(triangle, place, shards)?)
+        turn(&shard, replica.0.into(), size)?
+            .checked_mul(shards)?
+            .checked_add(turn(triangle, place, shards)?)
     }
 
     /// Publishes a triangle's summary, unless other replicas have settled it.
@@ -421,7 +477,8 @@ impl Hierarchy {
             if now < turn {
                 return self.look_at(turn);
             }
-            let signed = SignedSummary::new(folded.whole.clone(), self.me, committee, self.signer.as_ref());
+            let signed =
+                SignedSummary::new(folded.whole.clone(), self.me, committee, self.signer.as_ref());
             out.push(Effect::Publish(above, Message::Summary(Box::new(signed.clone()))));
             self.hear(now, signed);
         }
@@ -436,7 +493,8 @@ impl Hierarchy {
     /// Asks a partner or a mate for a missing part, in turn.
     fn ask(&mut self, now: u64, number: u64, word: &ShardAddress, most: u8, out: &mut Vec<Effect>) {
         let first = self.end_of(number).saturating_add(self.params.ask_us);
-        let (due, times) = self.rounds.entry(number).or_default().asked.get(word).copied().unwrap_or((first, 0));
+        let (due, times) =
+            self.rounds.entry(number).or_default().asked.get(word).copied().unwrap_or((first, 0));
         if times >= most {
             return;
         }
@@ -446,8 +504,14 @@ impl Hierarchy {
         let next = now.saturating_add(self.params.ask_us);
         self.rounds.entry(number).or_default().asked.insert(*word, (next, times.saturating_add(1)));
         self.look_at(next);
-        let lot =
-            self.lots.hash_one((number, word.level(), word.index(), times, self.me.shard.index(), self.me.replica.0));
+        let lot = self.lots.hash_one((
+            number,
+            word.level(),
+            word.index(),
+            times,
+            self.me.shard.index(),
+            self.me.replica.0,
+        ));
         out.extend(self.partner(word, lot).map(|to| Effect::Send(to, Message::Ask(*word, number))));
     }
 

@@ -15,10 +15,11 @@ use std::ops::Deref;
 pub enum Message {
     /// A shard's header. Gossiped on the topic of its triad.
     Header(Box<CertifiedHeader>),
-    /// A replica's summary of a triangle that it is in. Gossiped on the topic of the triangle above.
+    /// A replica's summary of a triangle that it is in. Gossiped on the topic of the triangle
+    /// above.
     Summary(Box<SignedSummary>),
-    /// Requests a shard's or triangle's state in a round. The response has the shard's header and the next one, or the triangle's settled
-    /// claims: of that round, or else the newest.
+    /// Requests a shard's or triangle's state in a round. The response has the shard's header and
+    /// the next one, or the triangle's settled claims: of that round, or else the newest.
     Ask(ShardAddress, u64),
     /// Agreeing claims of at least two replicas about a triangle.
     Settled(Settled),
@@ -72,5 +73,9 @@ fn verify_summary(gate: &Gate, signed: &SignedSummary) -> Result<(), Refused> {
     if committee.keys(signed.by.replica) != known.newest().keys(signed.by.replica) {
         return Err(Refused::Closed("summary"));
     }
-    if signed.verify(committee, gate.checker()) { Ok(()) } else { Err(Refused::Signature("summary")) }
+    if signed.verify(committee, gate.checker()) {
+        Ok(())
+    } else {
+        Err(Refused::Signature("summary"))
+    }
 }

@@ -6,7 +6,9 @@ use smt_types::crypto::Field;
 use smt_types::hash::{self, Domain};
 use smt_types::hierarchy::node_above;
 use smt_types::message::NodeId;
-use smt_types::{Checker, Committee, DenseTime, Digest, Epoch, ShardAddress, Signature, Signer, SnapshotHeader};
+use smt_types::{
+    Checker, Committee, DenseTime, Digest, Epoch, ShardAddress, Signature, Signer, SnapshotHeader,
+};
 
 /// A triangle in one round. A shard is the smallest triangle. 134 bytes and 80 a level.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -21,7 +23,8 @@ pub struct Summary {
     pub supply: u128,
     /// Sent between its shards and not received yet.
     pub in_flight: u128,
-    /// Received between its shards, where the cut has only an older header of the sender. Zero if nothing is open.
+    /// Received between its shards, where the cut has only an older header of the sender. Zero if
+    /// nothing is open.
     pub early: u128,
     /// Exchanged with the siblings of this triangle (last) and of every one above it.
     pub outside: SierpinskiClock,
@@ -29,7 +32,8 @@ pub struct Summary {
     pub epoch: Epoch,
     /// The newest stamp in it.
     pub dense: DenseTime,
-    /// How many of its parts may have newer headers of that round: silent shards, shards whose time is ahead, triangles nobody answered for.
+    /// How many of its parts may have newer headers of that round: silent shards, shards whose time
+    /// is ahead, triangles nobody answered for.
     pub open: u32,
 }
 
@@ -51,15 +55,19 @@ impl Summary {
         }
     }
 
-    /// The triangle that three siblings make. Parts of earlier rounds stand in for what is not known. `None` if they are not the three parts
-    /// of one triangle, in order, up to that round. Sums never make it fail: false ones show in [`Summary::total`].
-    /// Cost: one hash of three elements.
+    /// The triangle that three siblings make. Parts of earlier rounds stand in for what is not
+    /// known. `None` if they are not the three parts of one triangle, in order, up to that round.
+    /// Sums never make it fail: false ones show in [`Summary::total`]. Cost: one hash of three
+    /// elements.
     #[must_use]
     pub fn fold(round: u64, parts: &[Summary; 3]) -> Option<Summary> {
         let [first, second, third] = parts;
         let triangle = first.triangle.parent()?;
         for (trit, part) in (0u8..).zip(parts) {
-            if triangle.child(trit) != Some(part.triangle) || part.round > round || !part.is_well_formed() {
+            if triangle.child(trit) != Some(part.triangle)
+                || part.round > round
+                || !part.is_well_formed()
+            {
                 return None;
             }
         }
@@ -81,15 +89,22 @@ impl Summary {
             all.early = all.early.saturating_add(part.early);
             all.open = all.open.saturating_add(part.open.max(u32::from(part.round < round)));
             // Without the last level: that is between the three, and ends here.
-            for (sum, entry) in all.outside.levels.iter_mut().flatten().zip(part.outside.levels.iter().flatten()) {
+            for (sum, entry) in
+                all.outside.levels.iter_mut().flatten().zip(part.outside.levels.iter().flatten())
+            {
                 sum.sent = sum.sent.saturating_add(entry.sent);
                 sum.received = sum.received.saturating_add(entry.received);
                 sum.epoch = sum.epoch.max(entry.epoch);
             }
         }
-        for (from, to) in
-            [(first, second), (second, first), (first, third), (third, first), (second, third), (third, second)]
-        {
+        for (from, to) in [
+            (first, second),
+            (second, first),
+            (first, third),
+            (third, first),
+            (second, third),
+            (third, second),
+        ] {
             let (sent, received) = (from.exchanged(to)?.sent, to.exchanged(from)?.received);
             all.in_flight = all.in_flight.saturating_add(sent.saturating_sub(received));
             all.early = all.early.saturating_add(received.saturating_sub(sent));
@@ -108,13 +123,15 @@ impl Summary {
         self.outside.levels.get(level)?.get(side).copied()
     }
 
-    /// All money of the network, if this is its root: the genesis supply, whichever headers it is made of.
+    /// All money of the network, if this is its root: the genesis supply, whichever headers it is
+    /// made of.
     #[must_use]
     pub fn total(&self) -> u128 {
         self.supply.saturating_add(self.in_flight).saturating_sub(self.early)
     }
 
-    /// What names it. Without what is held for open: replicas may have seen a shard's next header, or not.
+    /// What names it. Without what is held for open: replicas may have seen a shard's next header,
+    /// or not.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(Domain::Summary, &Summary { open: 0, ..self.clone() })
@@ -127,7 +144,8 @@ impl Summary {
     }
 }
 
-/// A summary that one replica of the triangle has signed. It is no vote: who signs two different ones has only heard more in between.
+/// A summary that one replica of the triangle has signed. It is no vote: who signs two different
+/// ones has only heard more in between.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SignedSummary {
     /// What it says.
@@ -143,7 +161,12 @@ pub struct SignedSummary {
 impl SignedSummary {
     /// Signs a summary as replica `by`.
     #[must_use]
-    pub fn new(summary: Summary, by: NodeId, committee: &Committee, signer: &dyn Signer) -> SignedSummary {
+    pub fn new(
+        summary: Summary,
+        by: NodeId,
+        committee: &Committee,
+        signer: &dyn Signer,
+    ) -> SignedSummary {
         let committee = committee.digest();
         let signature = signer.sign(&hash::hash_of(Domain::Summary, &(&summary, by, committee)));
         SignedSummary { summary, by, committee, signature }
@@ -173,7 +196,8 @@ mod tests {
     use super::*;
     use smt_types::crypto::poseidon;
 
-    /// Shards of a triad in a network of two levels: (sent, received) with the first and the second sibling, and outside.
+    /// Shards of a triad in a network of two levels: (sent, received) with the first and the second
+    /// sibling, and outside.
     fn shard(index: u32, [first, second, outside]: [(u128, u128); 3]) -> Summary {
         let entry = |(sent, received)| LevelEntry { sent, received, epoch: 1 };
         let levels = vec![[entry(outside), entry((0, 0))], [entry(first), entry(second)]];
@@ -193,7 +217,11 @@ mod tests {
 
     fn triad() -> [Summary; 3] {
         // 0 → 1: 10 sent, 7 received. 2 → 0: 5 and 5. 1 → outside: 4.
-        [shard(3, [(10, 0), (0, 5), (0, 2)]), shard(4, [(0, 7), (0, 0), (4, 0)]), shard(5, [(5, 0), (0, 0), (0, 0)])]
+        [
+            shard(3, [(10, 0), (0, 5), (0, 2)]),
+            shard(4, [(0, 7), (0, 0), (4, 0)]),
+            shard(5, [(5, 0), (0, 0), (0, 0)]),
+        ]
     }
 
     #[test]
@@ -205,7 +233,10 @@ mod tests {
         assert_eq!((whole.epoch, whole.dense.time_us), (Epoch(6), 5));
         assert_eq!(
             whole.outside.levels,
-            [[LevelEntry { sent: 4, received: 2, epoch: 1 }, LevelEntry { epoch: 1, ..LevelEntry::default() }]]
+            [[
+                LevelEntry { sent: 4, received: 2, epoch: 1 },
+                LevelEntry { epoch: 1, ..LevelEntry::default() }
+            ]]
         );
         assert_eq!(whole.root, poseidon(&parts.map(|part| part.root)));
     }
@@ -229,8 +260,8 @@ mod tests {
         ] {
             assert_eq!(Summary::fold(round, &parts), None);
         }
-        let late =
-            Summary::fold(6, &[a, Summary { round: 6, ..b }, Summary { open: 3, ..c }]).expect("older parts stand in");
+        let late = Summary::fold(6, &[a, Summary { round: 6, ..b }, Summary { open: 3, ..c }])
+            .expect("older parts stand in");
         assert_eq!(late.open, 4);
     }
 

@@ -10,7 +10,8 @@ use std::collections::BTreeMap;
 /// Headers kept of one shard: eight epochs a round, and as many rounds.
 const KEPT: usize = 64;
 
-/// Headers of three shards (of one, where there is no more), by epoch. Those of epoch 0 have no signatures.
+/// Headers of three shards (of one, where there is no more), by epoch. Those of epoch 0 have no
+/// signatures.
 #[derive(Debug)]
 pub(super) struct Triad(BTreeMap<ShardAddress, BTreeMap<Epoch, Known>>);
 
@@ -44,9 +45,11 @@ pub(super) struct Standing<'a> {
 }
 
 impl<'a> Standing<'a> {
-    /// The shard in round `number`. Open unless the stamps of this header and of the next one show that it belongs there.
+    /// The shard in round `number`. Open unless the stamps of this header and of the next one show
+    /// that it belongs there.
     pub(super) fn summary(&self, number: u64) -> Summary {
-        let is_closed = self.known.arrived_us.is_none() && self.next.is_some_and(|next| next.arrived_us.is_none());
+        let is_closed = self.known.arrived_us.is_none()
+            && self.next.is_some_and(|next| next.arrived_us.is_none());
         Summary { round: number, open: u32::from(!is_closed), ..self.known.summary.clone() }
     }
 
@@ -57,7 +60,8 @@ impl<'a> Standing<'a> {
 
     /// What shows it to others. Nobody has signed the header of genesis, and everybody knows it.
     pub(super) fn headers(self) -> impl Iterator<Item = &'a CertifiedHeader> {
-        let headers = [Some(self.known), self.next].into_iter().flatten().map(|known| &known.certified);
+        let headers =
+            [Some(self.known), self.next].into_iter().flatten().map(|known| &known.certified);
         headers.filter(|certified| certified.header.epoch.0 > 0)
     }
 }
@@ -69,7 +73,10 @@ impl Triad {
         let known = headers.map(|header| {
             let (header, changes) = (header.clone(), LinkChanges::default());
             let certified = CertifiedHeader { header, changes, signatures: Bounded::default() };
-            (certified.header.shard, BTreeMap::from([(certified.header.epoch, Known::new(certified, u64::MAX))]))
+            (
+                certified.header.shard,
+                BTreeMap::from([(certified.header.epoch, Known::new(certified, u64::MAX))]),
+            )
         });
         Triad(known.collect())
     }
@@ -78,7 +85,9 @@ impl Triad {
     pub(super) fn take(&mut self, now: u64, certified: CertifiedHeader) -> bool {
         let Some(headers) = self.0.get_mut(&certified.header.shard) else { return false };
         let epoch = certified.header.epoch;
-        if headers.contains_key(&epoch) || headers.first_key_value().is_some_and(|(first, _)| epoch < *first) {
+        if headers.contains_key(&epoch)
+            || headers.first_key_value().is_some_and(|(first, _)| epoch < *first)
+        {
             return false;
         }
         headers.insert(epoch, Known::new(certified, now));
@@ -88,7 +97,8 @@ impl Triad {
         true
     }
 
-    /// With what a shard stands in the cut of all headers up to `end_us`. `None` if all that are kept are later.
+    /// With what a shard stands in the cut of all headers up to `end_us`. `None` if all that are
+    /// kept are later.
     pub(super) fn stands(&self, shard: &ShardAddress, end_us: u64) -> Option<Standing<'_>> {
         let headers = self.0.get(shard)?;
         let (epoch, known) = headers.iter().rev().find(|(_, known)| known.since_us() <= end_us)?;

@@ -15,7 +15,8 @@ pub(crate) fn leaf_of(account: &Account) -> Leaf<[u8; ACCOUNT_BYTES]> {
     Leaf { value, sum: account.balance.0 }
 }
 
-/// The accounts of a cut. Up to half of a hash table is empty, so the table has only positions, and the accounts lie side by side.
+/// The accounts of a cut. Up to half of a hash table is empty, so the table has only positions, and
+/// the accounts lie side by side.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Accounts {
     rows: Vec<(Address, Account)>,
@@ -50,13 +51,17 @@ impl Accounts {
     }
 
     pub(crate) fn get(&self, address: &Address) -> Option<&Account> {
-        let found = self.positions.find(self.hasher.hash_one(address), |at| self.rows[*at as usize].0 == *address);
+        let found = self
+            .positions
+            .find(self.hasher.hash_one(address), |at| self.rows[*at as usize].0 == *address);
         found.map(|at| &self.rows[*at as usize].1)
     }
 
-    /// Loads accounts into the processor's cache: first all positions, then all rows. In such short loops it waits for many at once.
+    /// Loads accounts into the processor's cache: first all positions, then all rows. In such short
+    /// loops it waits for many at once.
     pub(crate) fn prefetch<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) {
-        let likely = |address| self.positions.find(self.hasher.hash_one(address), |_| true).copied();
+        let likely =
+            |address| self.positions.find(self.hasher.hash_one(address), |_| true).copied();
         let positions: Vec<u32> = addresses.into_iter().filter_map(likely).collect();
         for at in positions {
             std::hint::black_box(self.rows[at as usize]);
@@ -75,7 +80,8 @@ impl Accounts {
     /// Removes an account. The last one takes its position.
     pub(crate) fn remove(&mut self, address: &Address) -> Option<Account> {
         let Accounts { rows, positions, hasher } = self;
-        let entry = positions.find_entry(hasher.hash_one(address), |at| rows[*at as usize].0 == *address);
+        let entry =
+            positions.find_entry(hasher.hash_one(address), |at| rows[*at as usize].0 == *address);
         let (position, _) = entry.ok()?.remove();
         let (_, account) = rows.swap_remove(position as usize);
         if let Some((moved, _)) = rows.get(position as usize) {
@@ -89,10 +95,16 @@ impl Accounts {
     fn find_or_add(&mut self, address: &Address, new: usize) -> Option<usize> {
         let Accounts { rows, positions, hasher } = self;
         let key = |at: &u32| &rows[*at as usize].0;
-        match positions.entry(hasher.hash_one(address), |at| key(at) == address, |at| hasher.hash_one(key(at))) {
+        match positions.entry(
+            hasher.hash_one(address),
+            |at| key(at) == address,
+            |at| hasher.hash_one(key(at)),
+        ) {
             Entry::Occupied(entry) => Some(*entry.get() as usize),
             Entry::Vacant(entry) => {
-                entry.insert(u32::try_from(new).expect("2^32 accounts would take a terabyte of memory"));
+                entry.insert(
+                    u32::try_from(new).expect("2^32 accounts would take a terabyte of memory"),
+                );
                 None
             }
         }

@@ -1,4 +1,5 @@
-//! A shard's accounts and objects as plain lists. In this form they leave a stopped network, and enter the one that continues it.
+//! A shard's accounts and objects as plain lists. In this form they leave a stopped network, and
+//! enter the one that continues it.
 
 use crate::account::Account;
 use crate::error::LedgerError;
@@ -19,16 +20,21 @@ pub struct Contents {
 }
 
 impl ShardLedger {
-    /// A copy of all accounts and objects. Call it only before any entry of the log has run beyond the newest cut.
+    /// A copy of all accounts and objects. Call it only before any entry of the log has run beyond
+    /// the newest cut.
     #[must_use]
     pub fn contents(&self) -> Contents {
         let mut accounts = self.accounts.unordered().to_vec();
         accounts.sort_unstable_by_key(|(address, _)| *address);
-        Contents { accounts, rows: self.live_objects().all().map(|(key, value)| (key, value.to_vec())).collect() }
+        Contents {
+            accounts,
+            rows: self.live_objects().all().map(|(key, value)| (key, value.to_vec())).collect(),
+        }
     }
 
-    /// A ledger at epoch 0 with these contents, whose log begins after `position`. The caller compares [`ShardLedger::start_state`] with
-    /// what it expects. Cost: some microseconds for each account and row, and compiling all programs.
+    /// A ledger at epoch 0 with these contents, whose log begins after `position`. The caller
+    /// compares [`ShardLedger::start_state`] with what it expects. Cost: some microseconds for each
+    /// account and row, and compiling all programs.
     ///
     /// # Errors
     /// [`LedgerError`] if the contents are out of order, or belong to another shard.
@@ -38,7 +44,9 @@ impl ShardLedger {
         Contents { accounts, rows }: Contents,
         position: u64,
     ) -> Result<ShardLedger, LedgerError> {
-        if !ascends(&accounts, |(address, _)| *address) || !rows.is_sorted_by(|(one, _), (next, _)| one < next) {
+        if !ascends(&accounts, |(address, _)| *address)
+            || !rows.is_sorted_by(|(one, _), (next, _)| one < next)
+        {
             return Err(LedgerError::Record { kind: "state", source: None });
         }
         ShardLedger::at_start(shard, genesis, accounts, rows.into_iter().collect(), position)

@@ -18,7 +18,8 @@ pub enum LedgerError {
         /// The shard whose committee belongs there.
         want: ShardAddress,
     },
-    /// Accounts that do not fit one trie: foreign, repeated, or more than 2^64 − 1 base units together.
+    /// Accounts that do not fit one trie: foreign, repeated, or more than 2^64 − 1 base units
+    /// together.
     #[error("accounts of shard {shard} do not fit its trie")]
     Accounts {
         /// The shard.
@@ -53,6 +54,10 @@ pub(crate) fn wrong_key(kind: &'static str) -> LedgerError {
     LedgerError::Record { kind, source: None }
 }
 
-pub(crate) fn read<T: Canonical>(kind: &'static str, bytes: &[u8], max: usize) -> Result<T, LedgerError> {
+pub(crate) fn read<T: Canonical>(
+    kind: &'static str,
+    bytes: &[u8],
+    max: usize,
+) -> Result<T, LedgerError> {
     T::from_bytes(bytes, max).map_err(|source| LedgerError::Record { kind, source: Some(source) })
 }

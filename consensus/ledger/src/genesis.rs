@@ -20,12 +20,14 @@ pub struct GenesisState {
     pub global_root: Field,
     /// Sum of all balances.
     pub supply: Amount,
-    /// Poseidon(network, file digest as two halves, global root, supply, hash of the verifying key).
+    /// Poseidon(network, file digest as two halves, global root, supply, hash of the verifying
+    /// key).
     pub genesis_hash: Field,
 }
 
 impl GenesisState {
-    /// Builds all of it, with 0 as hash of the verifying key: the form for networks whose shape has no circuit.
+    /// Builds all of it, with 0 as hash of the verifying key: the form for networks whose shape has
+    /// no circuit.
     ///
     /// `committees`: one per shard in shard order, as [`Genesis::check`] returns them.
     /// Cost: one hash a trie node, and about 1 ms of Poseidon a shard.
@@ -35,8 +37,10 @@ impl GenesisState {
     pub fn build(genesis: &Genesis, committees: &[Committee]) -> Result<GenesisState, LedgerError> {
         genesis.check_shape()?;
         let mut headers = Vec::with_capacity(committees.len());
-        // Shards begin with the same state but for their accounts. A ledger for each would have to search for its built-in objects' addresses.
-        let empty = ShardLedger::with_balances(ShardAddress::ROOT, genesis, std::iter::empty())?.0.parts();
+        // Shards begin with the same state but for their accounts. A ledger for each would have to
+        // search for its built-in objects' addresses.
+        let empty =
+            ShardLedger::with_balances(ShardAddress::ROOT, genesis, std::iter::empty())?.0.parts();
         // Accounts ascend by address, and so by shard: one pass cuts them.
         let mut accounts = genesis.accounts.iter().copied().peekable();
         for (index, shard) in ShardAddress::all(genesis.level).enumerate() {
@@ -46,10 +50,16 @@ impl GenesisState {
             let balances = std::iter::from_fn(|| accounts.next_if(own));
             let root = account_trie(shard, &genesis_accounts(balances))?.root();
             let parts = match genesis.start_of(shard) {
-                Some(StartState { accounts, supply, objects, position }) => {
-                    StateParts { accounts, supply, objects, log: LogPoint { position, ..empty.log }, ..empty }
+                Some(StartState { accounts, supply, objects, position }) => StateParts {
+                    accounts,
+                    supply,
+                    objects,
+                    log: LogPoint { position, ..empty.log },
+                    ..empty
+                },
+                None => {
+                    StateParts { accounts: Digest(root.hash), supply: Amount(root.sum), ..empty }
                 }
-                None => StateParts { accounts: Digest(root.hash), supply: Amount(root.sum), ..empty },
             };
             let header = SnapshotHeader::genesis(committee, parts.digest(), parts.supply);
             headers.push(SnapshotHeader { rules: genesis.rules, ..header });
@@ -61,7 +71,8 @@ impl GenesisState {
         let tree = Tree::new(level, &leaves).ok_or_else(wrong)?;
         let global_root = tree.root(ShardAddress::ROOT).ok_or_else(wrong)?;
         let supply = genesis.supply()?;
-        let mut state = GenesisState { headers, tree, global_root, supply, genesis_hash: Field::ZERO };
+        let mut state =
+            GenesisState { headers, tree, global_root, supply, genesis_hash: Field::ZERO };
         state.genesis_hash = state.hash_with(genesis, &Field::ZERO);
         Ok(state)
     }

@@ -1,13 +1,16 @@
 //! The history of a shard: which payments were kept, in which epoch, for ever.
 //!
-//! The *transaction trie* of an epoch maps H(TransactionKey, slot) to what became of the slot: `0 ‖ payment id`, or `1`
-//! where it was passed without a payment. It also has a leaf for each [`Record`](smt_types::proof::Record): operations with their outcomes and events, credits from
-//! other shards, the payments of objects, their replies to keys, and the fees. Sums are 0, the root depth is 0.
+//! The *transaction trie* of an epoch maps H(TransactionKey, slot) to what became of the slot:
+//! `0 ‖ payment id`, or `1` where it was passed without a payment. It also has a leaf for each
+//! [`Record`](smt_types::proof::Record): operations with their outcomes and events, credits from
+//! other shards, the payments of objects, their replies to keys, and the fees. Sums are 0, the root
+//! depth is 0.
 //!
-//! One entry per epoch, H(EpochTransactions, epoch u64 ‖ root hash ‖ count u32), is appended to the shard's
-//! [`History`], the accumulator of `smt-trie`; epochs without transactions append one too, so its size is the
-//! epoch. The state commits to H(History, size u64 ‖ hash). Its nodes are stored as they are completed, some two an epoch, so that
-//! each payment stays provable ([`SlotProof`]) as long as its batch is kept.
+//! One entry per epoch, H(EpochTransactions, epoch u64 ‖ root hash ‖ count u32), is appended to the
+//! shard's [`History`], the accumulator of `smt-trie`; epochs without transactions append one too,
+//! so its size is the epoch. The state commits to H(History, size u64 ‖ hash). Its nodes are stored
+//! as they are completed, some two an epoch, so that each payment stays provable ([`SlotProof`]) as
+//! long as its batch is kept.
 
 mod body;
 
@@ -15,7 +18,9 @@ pub use body::{Body, RanEntry};
 
 use smt_consensus::ports::{Column, Reader, Write};
 use smt_consensus::stored;
-use smt_trie::{History, HistoryError, HistoryNodes, InclusionProof, Key, Leaf, PROOF_BYTES_MAX, Settings, Trie};
+use smt_trie::{
+    History, HistoryError, HistoryNodes, InclusionProof, Key, Leaf, PROOF_BYTES_MAX, Settings, Trie,
+};
 pub use smt_types::proof::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError};
 use smt_types::proof::{RECORD_LEAF, StateParts, slot_key};
 use smt_types::{Bounded, Canonical, Digest, Domain, Epoch, Slot, hash};
@@ -68,13 +73,16 @@ impl Transactions {
 
     /// An epoch without transactions yet; about `expected` will be added.
     pub(crate) fn none(epoch: Epoch, expected: usize) -> Transactions {
-        let settings = if expected < LARGE_EPOCH { Settings::small(0) } else { Settings::default() };
+        let settings =
+            if expected < LARGE_EPOCH { Settings::small(0) } else { Settings::default() };
         Transactions { epoch, count: 0, trie: Trie::with_settings(settings) }
     }
 
     /// Adds transactions at other slots. `None` as for [`Transactions::new`].
     pub(crate) fn add<'a>(&mut self, entries: impl IntoIterator<Item = &'a Entry>) -> Option<()> {
-        let leaf = |entry: &Entry| (slot_key(&entry.slot), Some(Leaf { value: entry.fate.to_bytes(), sum: 0 }));
+        let leaf = |entry: &Entry| {
+            (slot_key(&entry.slot), Some(Leaf { value: entry.fate.to_bytes(), sum: 0 }))
+        };
         let leaves: Vec<_> = entries.into_iter().map(leaf).collect();
         self.add_leaves(&leaves, leaves.len())
     }
@@ -89,7 +97,8 @@ impl Transactions {
     pub(crate) fn add_records(&mut self, keys: impl IntoIterator<Item = Key>) -> Option<()> {
         let leaf = |key| (key, Some(Leaf { value: RECORD_LEAF.to_vec(), sum: 0 }));
         let mut leaves: Vec<_> = keys.into_iter().map(leaf).collect();
-        // A faulty shard can send one credit twice. Both are counted, so that it does not matter whether they fall into one slice.
+        // A faulty shard can send one credit twice. Both are counted, so that it does not matter
+        // whether they fall into one slice.
         let count = leaves.len();
         leaves.sort_unstable_by_key(|(key, _)| *key);
         leaves.dedup_by_key(|(key, _)| *key);
@@ -114,11 +123,16 @@ impl Transactions {
         self.root().entry(self.epoch)
     }
 
-    /// What became of `slot` in this epoch, provable against `nodes`, the history at a later cut or this one's.
+    /// What became of `slot` in this epoch, provable against `nodes`, the history at a later cut or
+    /// this one's.
     ///
     /// # Errors
     /// [`HistoryError`] if nodes are missing, as those of cuts that this replica has not seen.
-    pub fn prove<N: HistoryNodes>(&self, slot: &Slot, nodes: &N) -> Result<SlotProof, HistoryError> {
+    pub fn prove<N: HistoryNodes>(
+        &self,
+        slot: &Slot,
+        nodes: &N,
+    ) -> Result<SlotProof, HistoryError> {
         self.prove_leaf(&slot_key(slot), nodes)
     }
 
@@ -126,7 +140,11 @@ impl Transactions {
     ///
     /// # Errors
     /// As for [`Transactions::prove`].
-    pub fn prove_leaf<N: HistoryNodes>(&self, key: &Key, nodes: &N) -> Result<SlotProof, HistoryError> {
+    pub fn prove_leaf<N: HistoryNodes>(
+        &self,
+        key: &Key,
+        nodes: &N,
+    ) -> Result<SlotProof, HistoryError> {
         let index = self.epoch.0.saturating_sub(1);
         // Encodings are never longer than their bounds, so nothing is cut off.
         Ok(SlotProof {
@@ -138,7 +156,8 @@ impl Transactions {
         })
     }
 
-    /// The part of such a proof that leads from the root of the transactions to the leaf with `key`.
+    /// The part of such a proof that leads from the root of the transactions to the leaf with
+    /// `key`.
     #[must_use]
     pub fn path(&self, key: &Key) -> Bounded<u8, PROOF_BYTES_MAX> {
         Bounded::truncated(self.trie.prove(key).encode())
@@ -159,7 +178,8 @@ impl<'a> StoredHistory<'a> {
         StoredHistory { reader, epoch }
     }
 
-    /// The size and the peaks of the history, which are enough to append to it. Returns `None` unless this store has executed or fetched the cut.
+    /// The size and the peaks of the history, which are enough to append to it. Returns `None`
+    /// unless this store has executed or fetched the cut.
     #[must_use]
     pub fn frontier(&self) -> Option<History> {
         let size = self.size();
@@ -191,14 +211,23 @@ fn node_key(height: u8, index: u64) -> Vec<u8> {
     [&[height][..], &index.to_be_bytes()].concat()
 }
 
-/// The row with the parts of the state after a cut. A store knows the cut's `transactions` only if it has executed the cut.
-pub(crate) fn parts_write(epoch: Epoch, parts: StateParts, transactions: Option<TransactionsRoot>) -> Write {
+/// The row with the parts of the state after a cut. A store knows the cut's `transactions` only if
+/// it has executed the cut.
+pub(crate) fn parts_write(
+    epoch: Epoch,
+    parts: StateParts,
+    transactions: Option<TransactionsRoot>,
+) -> Write {
     stored::put(Column::Parts, stored::epoch_key(epoch), &(parts, transactions))
 }
 
-/// The parts of the state after a cut, and the root of its transactions if this store has executed it. They are pruned with the cut's votes.
+/// The parts of the state after a cut, and the root of its transactions if this store has executed
+/// it. They are pruned with the cut's votes.
 #[must_use]
-pub fn stored_parts(reader: &dyn Reader, epoch: Epoch) -> Option<(StateParts, Option<TransactionsRoot>)> {
+pub fn stored_parts(
+    reader: &dyn Reader,
+    epoch: Epoch,
+) -> Option<(StateParts, Option<TransactionsRoot>)> {
     let row = reader.get(Column::Parts, &stored::epoch_key(epoch))?;
     Canonical::from_bytes(&row, row.len()).ok()
 }
@@ -233,7 +262,8 @@ mod tests {
 
     #[test]
     fn every_list_has_a_history_of_its_own() {
-        let lists: [&[Entry]; 4] = [&[], &[paid(0)], &[Entry { slot: slot(0), fate: Fate::Void }], &[paid(0), paid(1)]];
+        let lists: [&[Entry]; 4] =
+            [&[], &[paid(0)], &[Entry { slot: slot(0), fate: Fate::Void }], &[paid(0), paid(1)]];
         let start = History::new();
         let after = |epoch, list| {
             let mut history = start.clone();
@@ -252,7 +282,8 @@ mod tests {
     #[test]
     fn what_became_of_a_slot_is_provable_in_every_later_history() {
         let (mut history, mut log) = (History::new(), HistoryLog::new());
-        let epochs: Vec<Vec<Entry>> = (1..=9).map(|epoch| (0..epoch % 4).map(paid).collect()).collect();
+        let epochs: Vec<Vec<Entry>> =
+            (1..=9).map(|epoch| (0..epoch % 4).map(paid).collect()).collect();
         for (entries, epoch) in epochs.iter().zip(1..) {
             let transactions = Transactions::new(Epoch(epoch), entries).unwrap();
             extend(&mut history, &transactions, &mut Vec::new());
@@ -263,12 +294,28 @@ mod tests {
         let shown = transactions.prove(&slot(1), &log).unwrap();
         let (here, newest) = (commitment(&history), Epoch(9));
         assert_eq!(shown.verify(&here, newest, &slot(1)), Ok(paid(1).fate));
-        assert_eq!(shown.verify(&here, newest, &slot(0)), Err(SlotProofError::Slot), "of another slot");
-        assert_eq!(shown.verify(&here, Epoch(8), &slot(1)), Err(SlotProofError::History), "of a later history");
+        assert_eq!(
+            shown.verify(&here, newest, &slot(0)),
+            Err(SlotProofError::Slot),
+            "of another slot"
+        );
+        assert_eq!(
+            shown.verify(&here, Epoch(8), &slot(1)),
+            Err(SlotProofError::History),
+            "of a later history"
+        );
         let moved = SlotProof { epoch: Epoch(5), ..shown };
-        assert_eq!(moved.verify(&here, newest, &slot(1)), Err(SlotProofError::History), "of another epoch");
+        assert_eq!(
+            moved.verify(&here, newest, &slot(1)),
+            Err(SlotProofError::History),
+            "of another epoch"
+        );
         let never = transactions.prove(&slot(3), &log).unwrap();
-        assert_eq!(never.verify(&here, newest, &slot(3)), Err(SlotProofError::Slot), "nothing took it then");
+        assert_eq!(
+            never.verify(&here, newest, &slot(3)),
+            Err(SlotProofError::Slot),
+            "nothing took it then"
+        );
     }
 
     #[test]
@@ -280,13 +327,27 @@ mod tests {
         let history = commitment(log.history());
         let [accounts, outbox, cursors] = [1, 2, 3].map(|byte| Digest([byte; 32]));
         let (objects, end) = (Digest::ZERO, smt_types::LogPoint::default());
-        let parts = StateParts { accounts, supply: smt_types::Amount(5), outbox, cursors, history, objects, log: end };
+        let parts = StateParts {
+            accounts,
+            supply: smt_types::Amount(5),
+            outbox,
+            cursors,
+            history,
+            objects,
+            log: end,
+        };
         let keys = (0..3).map(|seed| {
-            smt_types::ReplicaKeys::prove(&SecretKey::from_seed([seed; 32]), &JubSecretKey::from_seed([seed; 32]))
+            smt_types::ReplicaKeys::prove(
+                &SecretKey::from_seed([seed; 32]),
+                &JubSecretKey::from_seed([seed; 32]),
+            )
         });
-        let committee = Committee::new(smt_types::NetworkId(7), ShardAddress::ROOT, keys.collect()).unwrap();
-        let header =
-            SnapshotHeader { epoch: Epoch(1), ..SnapshotHeader::genesis(&committee, parts.digest(), parts.supply) };
+        let committee =
+            Committee::new(smt_types::NetworkId(7), ShardAddress::ROOT, keys.collect()).unwrap();
+        let header = SnapshotHeader {
+            epoch: Epoch(1),
+            ..SnapshotHeader::genesis(&committee, parts.digest(), parts.supply)
+        };
         let proof = |slot| SeqProof { parts, slot: transactions.prove(&slot, &log).unwrap() };
         for entry in fates {
             let shown = proof(entry.slot);
@@ -296,6 +357,9 @@ mod tests {
         let other = SnapshotHeader { state: Digest::default(), ..header.clone() };
         assert_eq!(proof(slot(1)).verify(&other, &slot(1)), Err(SlotProofError::State));
         let elsewhere = SnapshotHeader { shard: ShardAddress::all(1).last().unwrap(), ..header };
-        assert_eq!(proof(slot(1)).verify(&elsewhere, &slot(1)), Err(SlotProofError::Shard(elsewhere.shard)));
+        assert_eq!(
+            proof(slot(1)).verify(&elsewhere, &slot(1)),
+            Err(SlotProofError::Shard(elsewhere.shard))
+        );
     }
 }

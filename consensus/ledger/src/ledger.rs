@@ -15,8 +15,8 @@ use crate::tries::build_trie;
 use crate::{AccountProof, ObjectProof, history};
 use smt_consensus::budget::{Budget, Share};
 use smt_consensus::ports::{
-    ApplyError, Arrivals, Column, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot,
-    Task, Unpaid, Write, recorded,
+    ApplyError, Arrivals, Column, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges,
+    Runner, Snapshot, Task, Unpaid, Write, recorded,
 };
 use smt_consensus::routes::Routes;
 use smt_consensus::stored;
@@ -29,18 +29,19 @@ use smt_types::genesis::GenesisError;
 use smt_types::header::LinkChanges;
 use smt_types::log::Item;
 use smt_types::{
-    Address, Amount, CutValue, Digest, Epoch, Genesis, LaneId, Limits, LogPoint, PaymentId, Rules, Seq, ShardAddress,
-    Slot,
+    Address, Amount, CutValue, Digest, Epoch, Genesis, LaneId, Limits, LogPoint, PaymentId, Rules,
+    Seq, ShardAddress, Slot,
 };
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::mem::take;
 use std::sync::Arc;
 
-/// A shard's accounts, outboxes, cursors and history at the newest cut, and the live balances above it.
+/// A shard's accounts, outboxes, cursors and history at the newest cut, and the live balances above
+/// it.
 ///
-/// Everything is in memory; [`Ledger::continue_cut`] hands out the durable changes, `ShardLedger::open` reads them
-/// back.
+/// Everything is in memory; [`Ledger::continue_cut`] hands out the durable changes,
+/// `ShardLedger::open` reads them back.
 #[derive(Clone, Debug)]
 pub struct ShardLedger {
     pub(crate) shard: ShardAddress,
@@ -73,13 +74,18 @@ pub struct ShardLedger {
 }
 
 impl ShardLedger {
-    /// The genesis state of `shard` and its snapshot at epoch 0. [`ShardLedger::writes`] gives its durable form.
+    /// The genesis state of `shard` and its snapshot at epoch 0. [`ShardLedger::writes`] gives its
+    /// durable form.
     ///
-    /// If the genesis continues a network, this ledger is empty. Its real state comes from [`ShardLedger::from_contents`].
+    /// If the genesis continues a network, this ledger is empty. Its real state comes from
+    /// [`ShardLedger::from_contents`].
     ///
     /// # Errors
     /// [`LedgerError::Accounts`] for a genesis that [`Genesis::check_shape`] refuses.
-    pub fn genesis(genesis: &Genesis, shard: ShardAddress) -> Result<(ShardLedger, Snapshot), LedgerError> {
+    pub fn genesis(
+        genesis: &Genesis,
+        shard: ShardAddress,
+    ) -> Result<(ShardLedger, Snapshot), LedgerError> {
         ShardLedger::with_balances(shard, genesis, genesis.accounts_of(shard))
     }
 
@@ -89,7 +95,8 @@ impl ShardLedger {
         genesis: &Genesis,
         balances: impl Iterator<Item = (Address, Amount)>,
     ) -> Result<(ShardLedger, Snapshot), LedgerError> {
-        let ledger = ShardLedger::at_start(shard, genesis, genesis_accounts(balances), States::new(), 0)?;
+        let ledger =
+            ShardLedger::at_start(shard, genesis, genesis_accounts(balances), States::new(), 0)?;
         let snapshot = Snapshot {
             state: ledger.state_root(),
             supply: ledger.supply(),
@@ -120,7 +127,8 @@ impl ShardLedger {
         ShardLedger::from_parts(shard, accounts, parts, None)
     }
 
-    /// Builds the tries over what a cut is made of. `saved` is what the store holds of these accounts, if they were read from it.
+    /// Builds the tries over what a cut is made of. `saved` is what the store holds of these
+    /// accounts, if they were read from it.
     pub(crate) fn from_parts(
         shard: ShardAddress,
         accounts: Vec<(Address, Account)>,
@@ -130,8 +138,8 @@ impl ShardLedger {
         let refused = |source| LedgerError::Accounts { shard, source };
         let trie = account_trie(shard, &accounts)?;
         let saved = saved.unwrap_or_else(|| Saved::whole(&trie));
-        let accounts =
-            Accounts::new(accounts).map_err(|twice| refused(smt_trie::UpdateError::DuplicateKey { key: twice.0 }))?;
+        let accounts = Accounts::new(accounts)
+            .map_err(|twice| refused(smt_trie::UpdateError::DuplicateKey { key: twice.0 }))?;
         let CutParts { limits, fee_account, epoch, links, history, levels, objects } = parts;
         if limits.prices.is_some() != fee_account.is_some_and(|account| shard.contains(&account)) {
             return Err(GenesisError::FeeAccounts.into());
@@ -170,7 +178,8 @@ impl ShardLedger {
         self.shard
     }
 
-    /// What S is made of at the newest cut. Cost: the hashes of [`History::root`]; the other roots are kept.
+    /// What S is made of at the newest cut. Cost: the hashes of [`History::root`]; the other roots
+    /// are kept.
     #[must_use]
     pub fn parts(&self) -> StateParts {
         let (objects, log) = self.objects.parts();
@@ -215,7 +224,8 @@ impl ShardLedger {
         self.accounts.get(address).copied()
     }
 
-    /// The adjacent shards with which credits were ever exchanged, ascending, with the channels both ways at the newest cut.
+    /// The adjacent shards with which credits were ever exchanged, ascending, with the channels
+    /// both ways at the newest cut.
     pub fn links(&self) -> impl Iterator<Item = (ShardAddress, Link)> + '_ {
         self.links.iter().map(|(peer, link)| (*peer, *link))
     }
@@ -236,11 +246,12 @@ impl ShardLedger {
         self.execution.is_some()
     }
 
-    /// The account, or its absence, at the newest cut, provable against that cut's header. `None` while the next one is
-    /// executed.
+    /// The account, or its absence, at the newest cut, provable against that cut's header. `None`
+    /// while the next one is executed.
     #[must_use]
     pub fn account_proof(&self, address: &Address) -> Option<AccountProof> {
-        (!self.is_executing()).then(|| AccountProof::new(self.parts(), &self.trie.prove(&address.0)))
+        (!self.is_executing())
+            .then(|| AccountProof::new(self.parts(), &self.trie.prove(&address.0)))
     }
 
     /// The live state of all objects. Copy it to read on another thread.
@@ -258,15 +269,15 @@ impl ShardLedger {
         self.live_objects().audit(account)
     }
 
-    /// All objects as they were some time before an entry of the log, to run it again. `None` if that is not remembered: it is for some minutes, and
-    /// not beyond the start of the process.
+    /// All objects as they were some time before an entry of the log, to run it again. `None` if
+    /// that is not remembered: it is for some minutes, and not beyond the start of the process.
     #[must_use]
     pub fn objects_before(&self, position: u64) -> Option<LiveObjects> {
         self.objects.before(position)
     }
 
-    /// A piece of an object's state, or its absence, at the cut of `epoch`, provable against that cut's header. `None` for cuts that are not
-    /// remembered.
+    /// A piece of an object's state, or its absence, at the cut of `epoch`, provable against that
+    /// cut's header. `None` for cuts that are not remembered.
     #[must_use]
     pub fn object_proof(&self, epoch: Epoch, object: &Address, key: &[u8]) -> Option<ObjectProof> {
         let parts = self.parts_at(epoch)?;
@@ -280,16 +291,23 @@ impl ShardLedger {
         if epoch == self.epoch { Some(self.parts()) } else { self.past.parts(epoch) }
     }
 
-    /// The accounts at the cut of `epoch`; none if that is in the future, or longer ago than is remembered: some minutes, and
-    /// not beyond the start of the process. Cost: a copy of all accounts.
+    /// The accounts at the cut of `epoch`; none if that is in the future, or longer ago than is
+    /// remembered: some minutes, and not beyond the start of the process. Cost: a copy of all
+    /// accounts.
     #[must_use]
     pub fn accounts_at(&self, epoch: Epoch) -> Option<CutAccounts> {
-        let (parts, mut changed) =
-            if epoch == self.epoch { (self.parts(), BTreeMap::new()) } else { self.past.at(epoch)? };
-        let then = |&(address, account)| Some((address, changed.remove(&address).unwrap_or(Some(account))?));
+        let (parts, mut changed) = if epoch == self.epoch {
+            (self.parts(), BTreeMap::new())
+        } else {
+            self.past.at(epoch)?
+        };
+        let then = |&(address, account)| {
+            Some((address, changed.remove(&address).unwrap_or(Some(account))?))
+        };
         let mut accounts: Vec<_> = self.accounts.unordered().iter().filter_map(then).collect();
         // What is left has been deleted since.
-        accounts.extend(changed.into_iter().filter_map(|(address, account)| Some((address, account?))));
+        accounts
+            .extend(changed.into_iter().filter_map(|(address, account)| Some((address, account?))));
         Some(CutAccounts { shard: self.shard, parts, accounts })
     }
 
@@ -323,16 +341,23 @@ impl ShardLedger {
         let mut before = Vec::with_capacity(plan.accounts.len());
         for changed in plan.accounts.chunks(PREFETCH_MAX) {
             self.accounts.prefetch(changed.iter().map(|(address, _)| address));
-            before.extend(changed.iter().map(|(address, account)| match account.kept_at(address) {
-                Some(account) => (*address, self.accounts.insert(*address, account)),
-                None => (*address, self.accounts.remove(address)),
-            }));
+            before.extend(changed.iter().map(
+                |(address, account)| match account.kept_at(address) {
+                    Some(account) => (*address, self.accounts.insert(*address, account)),
+                    None => (*address, self.accounts.remove(address)),
+                },
+            ));
         }
         self.past.push(self.epoch, objects.time_us, parts, before);
         (self.epoch, self.root, self.levels) = (epoch, self.trie.root(), plan.levels);
-        put_links(&mut self.outboxes, &mut self.cursors, &plan.links).expect("channels are short and without a sum");
+        put_links(&mut self.outboxes, &mut self.cursors, &plan.links)
+            .expect("channels are short and without a sum");
         history::extend(&mut self.history, &transactions, writes);
-        writes.extend(plan.outgoing.iter().map(|(peer, parcel)| stored::put_parcel(Column::Outbox, *peer, parcel)));
+        writes.extend(
+            plan.outgoing
+                .iter()
+                .map(|(peer, parcel)| stored::put_parcel(Column::Outbox, *peer, parcel)),
+        );
         writes.extend(plan.links.iter().map(|(peer, link)| store::link_write(*peer, link)));
         let rows = self.objects.finish(epoch, objects);
         writes.extend(rows.into_iter().map(|row| store::object_write(self.saved.extent.side, row)));
@@ -344,7 +369,13 @@ impl ShardLedger {
         let changes = link_changes(&plan.links);
         self.links.extend(plan.links);
         let displaced = self.live.rebase(&self.accounts, &plan.entries);
-        Snapshot { state: self.state_root(), supply: self.supply(), levels: self.levels.clone(), changes, displaced }
+        Snapshot {
+            state: self.state_root(),
+            supply: self.supply(),
+            levels: self.levels.clone(),
+            changes,
+            displaced,
+        }
     }
 }
 
@@ -390,11 +421,12 @@ impl Ledger for ShardLedger {
         Ok(())
     }
 
-    /// As the trait says. [`CutError::ForeignCredit`] also stands for a credit that the value names as consumed and
-    /// `credits` lacks; the caller fetches credits before it asks.
+    /// As the trait says. [`CutError::ForeignCredit`] also stands for a credit that the value names
+    /// as consumed and `credits` lacks; the caller fetches credits before it asks.
     ///
     /// # Panics
-    /// If the value's epoch is not the next one: epochs of a shard are consecutive, and the caller checks.
+    /// If the value's epoch is not the next one: epochs of a shard are consecutive, and the caller
+    /// checks.
     fn begin_cut(
         &mut self,
         value: &CutValue,
@@ -402,23 +434,35 @@ impl Ledger for ShardLedger {
         credits: &[(ShardAddress, Vec<Parcel>)],
         slice: usize,
     ) -> Result<Arrivals, CutError> {
-        assert_eq!(Some(value.epoch), self.epoch.next(), "cuts of shard {} are consecutive", self.shard);
+        assert_eq!(
+            Some(value.epoch),
+            self.epoch.next(),
+            "cuts of shard {} are consecutive",
+            self.shard
+        );
         let key = Planned::key(value, payments, credits);
-        // The check could not know what objects send and spend: their entries need not have been final then.
-        let (mut sent, gas_fees) = (self.objects.sent(value.log.end), self.objects.gas_fees(value.log.end));
-        let holds = |planned: &Planned| planned.key == key && sent.is_empty() && gas_fees == Amount::ZERO;
+        // The check could not know what objects send and spend: their entries need not have been
+        // final then.
+        let (mut sent, gas_fees) =
+            (self.objects.sent(value.log.end), self.objects.gas_fees(value.log.end));
+        let holds =
+            |planned: &Planned| planned.key == key && sent.is_empty() && gas_fees == Amount::ZERO;
         let mut plan = match self.planned.take().filter(holds) {
             Some(planned) => planned.plan,
             None => self.base().plan(value, payments, credits, &sent, gas_fees)?,
         };
         sent.append(&mut plan.refused);
         sent.retain(Credit::is_recorded);
-        let fees = self.fee_account.filter(|_| plan.fees > Amount::ZERO).map(|account| (account, plan.fees));
+        let fees = self
+            .fee_account
+            .filter(|_| plan.fees > Amount::ZERO)
+            .map(|account| (account, plan.fees));
         let arrivals = Arrivals { joined: take(&mut plan.joined), paid: sent, fees };
         let brought = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
         let objects = self.objects.settle(value.log.end, brought).at(value.dense.time_us);
         let credits = recorded(self.shard, value.epoch, credits, &arrivals.paid, fees);
-        self.execution = Some(Execution::new(value.epoch, plan, objects, credits, self.supply(), slice));
+        self.execution =
+            Some(Execution::new(value.epoch, plan, objects, credits, self.supply(), slice));
         Ok(arrivals)
     }
 
@@ -538,12 +582,17 @@ pub(crate) struct CutParts {
 }
 
 /// The accounts that a genesis makes of these balances.
-pub(crate) fn genesis_accounts(balances: impl Iterator<Item = (Address, Amount)>) -> Vec<(Address, Account)> {
+pub(crate) fn genesis_accounts(
+    balances: impl Iterator<Item = (Address, Amount)>,
+) -> Vec<(Address, Account)> {
     balances.map(|(address, balance)| (address, Account { balance, next_seq: Seq(0) })).collect()
 }
 
 /// Builds the trie over the accounts of `shard`.
-pub(crate) fn account_trie(shard: ShardAddress, accounts: &[(Address, Account)]) -> Result<Trie, LedgerError> {
+pub(crate) fn account_trie(
+    shard: ShardAddress,
+    accounts: &[(Address, Account)],
+) -> Result<Trie, LedgerError> {
     let refused = |source| LedgerError::Accounts { shard, source };
     if let Some((address, _)) = accounts.iter().find(|(address, _)| !shard.contains(address)) {
         let (key, want) = (address.0, shard.level());

@@ -1,13 +1,16 @@
-//! Paths from a proven global root to an account, a payment or a value in an object's state, in the bytes that light clients read.
-//! Also links between two states of a shard.
-//! `smt-verify` reads them and shares no code with this module, so two programs have to agree.
+//! Paths from a proven global root to an account, a payment or a value in an object's state, in the
+//! bytes that light clients read. Also links between two states of a shard. `smt-verify` reads them
+//! and shares no code with this module, so two programs have to agree.
 
 use crate::account::StateParts;
 use crate::{AccountProof, ObjectProof, history::SlotProof};
 use smt_trie::{ConsistencyProof, HistoryNodes};
 use smt_types::crypto::Field;
 use smt_types::hierarchy::GlobalPath;
-use smt_types::{Address, Canonical as _, Epoch, ReplicaKeys, ShardAddress, SignedPayment, SnapshotHeader, Succession};
+use smt_types::{
+    Address, Canonical as _, Epoch, ReplicaKeys, ShardAddress, SignedPayment, SnapshotHeader,
+    Succession,
+};
 
 /// First byte of a path to an account.
 const ACCOUNT: u8 = 1;
@@ -43,15 +46,23 @@ fn state(kind: u8, place: &Place, parts: &StateParts) -> Vec<u8> {
     path.extend(place.header.to_bytes());
     path.extend(place.siblings.iter().flatten().flat_map(|sibling| *sibling.as_bytes()));
     path.extend(
-        [parts.accounts, parts.outbox, parts.cursors, parts.history, parts.objects].iter().flat_map(|root| root.0),
+        [parts.accounts, parts.outbox, parts.cursors, parts.history, parts.objects]
+            .iter()
+            .flat_map(|root| root.0),
     );
     path.extend(parts.log.to_bytes());
     path
 }
 
-/// To an account, or to its absence. `sums`: what shows that balances add up on the way there. `None` if a part is too long.
+/// To an account, or to its absence. `sums`: what shows that balances add up on the way there.
+/// `None` if a part is too long.
 #[must_use]
-pub fn account(place: &Place, address: &Address, proof: &AccountProof, sums: &[u8]) -> Option<Vec<u8>> {
+pub fn account(
+    place: &Place,
+    address: &Address,
+    proof: &AccountProof,
+    sums: &[u8],
+) -> Option<Vec<u8>> {
     let mut path = state(ACCOUNT, place, &proof.parts);
     path.extend(address.0);
     path.extend(u16::try_from(proof.trie.len()).ok()?.to_le_bytes());
@@ -75,7 +86,12 @@ pub fn object(place: &Place, object: &Address, key: &[u8], proof: &ObjectProof) 
 
 /// To a payment that the shard has kept. `None` if a part is too long.
 #[must_use]
-pub fn payment(place: &Place, parts: &StateParts, payment: &SignedPayment, proof: &SlotProof) -> Option<Vec<u8>> {
+pub fn payment(
+    place: &Place,
+    parts: &StateParts,
+    payment: &SignedPayment,
+    proof: &SlotProof,
+) -> Option<Vec<u8>> {
     let mut path = state(PAYMENT, place, parts);
     path.extend(payment.to_bytes());
     path.extend(proof.epoch.0.to_le_bytes());
@@ -87,8 +103,9 @@ pub fn payment(place: &Place, parts: &StateParts, payment: &SignedPayment, proof
     Some(path)
 }
 
-/// Shows that a shard's state at the end of `history` continues its state of the earlier epoch `from`. It stands between a proof and a
-/// path. Empty if both epochs are the same; `None` if nodes of the history are missing.
+/// Shows that a shard's state at the end of `history` continues its state of the earlier epoch
+/// `from`. It stands between a proof and a path. Empty if both epochs are the same; `None` if nodes
+/// of the history are missing.
 #[must_use]
 pub fn link(history: &impl HistoryNodes, succession: &Succession, from: Epoch) -> Option<Vec<u8>> {
     let to = Epoch(history.size());
@@ -101,7 +118,9 @@ pub fn link(history: &impl HistoryNodes, succession: &Succession, from: Epoch) -
     link.extend(proof);
     let closed = succession.committees().zip(succession.hand_overs());
     // A closing header of epoch `from` or `to` is in the reader's files already.
-    for (committee, hand_over) in closed.filter(|(_, last)| from < last.header.epoch && last.header.epoch < to) {
+    for (committee, hand_over) in
+        closed.filter(|(_, last)| from < last.header.epoch && last.header.epoch < to)
+    {
         link.extend(hand_over.header.to_bytes());
         link.extend(committee.since().to_bytes());
         link.extend(u32::try_from(committee.size()).ok()?.to_le_bytes());
@@ -111,7 +130,10 @@ pub fn link(history: &impl HistoryNodes, succession: &Succession, from: Epoch) -
             link.extend(x.as_bytes().iter().chain(y.as_bytes()));
         }
         link.extend(
-            hand_over.signatures.iter().flat_map(|signature| (signature.replica, signature.ed25519).to_bytes()),
+            hand_over
+                .signatures
+                .iter()
+                .flat_map(|signature| (signature.replica, signature.ed25519).to_bytes()),
         );
     }
     Some([&[LINK][..], &u32::try_from(link.len()).ok()?.to_le_bytes(), &link].concat())

@@ -20,14 +20,19 @@ pub struct Link {
 }
 
 pub(crate) fn link_changes(links: &BTreeMap<ShardAddress, Link>) -> LinkChanges {
-    let link =
-        |(peer, link): (&ShardAddress, &Link)| LinkChange { peer: *peer, sent: link.sent, received: link.received };
+    let link = |(peer, link): (&ShardAddress, &Link)| LinkChange {
+        peer: *peer,
+        sent: link.sent,
+        received: link.received,
+    };
     // A shard has at most as many adjacent ones as the list has room for.
     LinkChanges(Bounded::truncated(links.iter().map(link).collect()))
 }
 
 /// Root hashes of the outbox and the cursor trie over these links.
-pub(crate) fn link_roots(links: &BTreeMap<ShardAddress, Link>) -> Result<(Digest, Digest), smt_trie::UpdateError> {
+pub(crate) fn link_roots(
+    links: &BTreeMap<ShardAddress, Link>,
+) -> Result<(Digest, Digest), smt_trie::UpdateError> {
     let small = || Trie::with_settings(Settings::small(0));
     let (mut outboxes, mut cursors) = (small(), small());
     put_links(&mut outboxes, &mut cursors, links)?;

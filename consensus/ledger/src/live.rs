@@ -1,8 +1,9 @@
 //! The live state: the cut, and what this replica has applied since.
 //!
-//! A payment is debited when it is applied and credited when it is final. So only money is spent here that no void can take back, and a
-//! payment signed as applied never falls out of the live state because another one did. The fee is debited with the amount, and reaches the fee
-//! account only in a cut.
+//! A payment is debited when it is applied and credited when it is final. So only money is spent
+//! here that no void can take back, and a payment signed as applied never falls out of the live
+//! state because another one did. The fee is debited with the amount, and reaches the fee account
+//! only in a cut.
 
 use crate::account::Accounts;
 use crate::history::{Entry, Fate};
@@ -59,11 +60,20 @@ impl Live {
     }
 
     pub(crate) fn account(&self, cut: &Accounts, address: &Address) -> Option<LiveAccount> {
-        self.overlay.get(address).copied().or_else(|| cut.get(address).map(|account| (*account).into()))
+        self.overlay
+            .get(address)
+            .copied()
+            .or_else(|| cut.get(address).map(|account| (*account).into()))
     }
 
-    /// Debits the payer, if the slot is next and funded; changes nothing otherwise. A payee inside has an account from here on.
-    pub(crate) fn apply(&mut self, cut: &Accounts, slot: Slot, transfer: Transfer) -> Result<(), ApplyError> {
+    /// Debits the payer, if the slot is next and funded; changes nothing otherwise. A payee inside
+    /// has an account from here on.
+    pub(crate) fn apply(
+        &mut self,
+        cut: &Accounts,
+        slot: Slot,
+        transfer: Transfer,
+    ) -> Result<(), ApplyError> {
         let mut payer = self.account(cut, &slot.payer).unwrap_or_default();
         if payer.next_seq != slot.seq {
             return Err(ApplyError::Seq { next: payer.next_seq });
@@ -87,17 +97,20 @@ impl Live {
         }
         let known = || cut.get(&transfer.payee).copied().unwrap_or_default().into();
         let payee = self.overlay.entry(transfer.payee).or_insert_with(known);
-        // Cannot overflow: all balances of the shard together fit 64 bits at the cut, and payments only move them.
+        // Cannot overflow: all balances of the shard together fit 64 bits at the cut, and payments
+        // only move them.
         if let Some(balance) = payee.balance.checked_add(transfer.amount) {
             payee.balance = balance;
             self.credited.push((slot, transfer));
         }
     }
 
-    /// Starts again from a new cut and replays what is still ahead. `passed`: the slots of that cut.
+    /// Starts again from a new cut and replays what is still ahead. `passed`: the slots of that
+    /// cut.
     ///
-    /// Returns the payments that fell out: those at slots that the cut passed without them. Beyond the fault bound also
-    /// those that their payer can no longer fund. Cost: a few look-ups for each payment ahead.
+    /// Returns the payments that fell out: those at slots that the cut passed without them. Beyond
+    /// the fault bound also those that their payer can no longer fund. Cost: a few look-ups for
+    /// each payment ahead.
     pub(crate) fn rebase(&mut self, cut: &Accounts, passed: &[Entry]) -> Vec<(Slot, PaymentId)> {
         self.overlay.clear();
         let mut joined = Table::new();
@@ -107,7 +120,8 @@ impl Live {
                 joined.insert(id, ());
             }
         }
-        // Credits first: in the order they were applied in, debits then find their predecessors and their funds.
+        // Credits first: in the order they were applied in, debits then find their predecessors and
+        // their funds.
         let (mut credited, mut ahead) = (take(&mut self.credited), take(&mut self.ahead));
         for (slot, transfer) in credited.drain(..) {
             if cut.get(&slot.payer).is_none_or(|account| slot.seq >= account.next_seq) {

@@ -1,9 +1,11 @@
 //! Shared objects: their state, their programs, and how the log changes them.
 //!
-//! As with accounts, there are two states. The *cut state* is what the newest header commits to. The *live state* is the result of all log
-//! entries that this replica has run. Only final entries run, so nothing is ever rolled back.
+//! As with accounts, there are two states. The *cut state* is what the newest header commits to.
+//! The *live state* is the result of all log entries that this replica has run. Only final entries
+//! run, so nothing is ever rolled back.
 //!
-//! Each module uses only those above it. To follow an operation, read upwards from `entry` through `live`, `engine` and `host` to `call`.
+//! Each module uses only those above it. To follow an operation, read upwards from `entry` through
+//! `live`, `engine` and `host` to `call`.
 //!
 //! | layer | module | contains |
 //! | --- | --- | --- |
@@ -113,7 +115,9 @@ pub use browse::{ScheduledCall, Selection};
 pub use call::{Call, Context, LOGIN_REQUIRED, MAX_FUEL};
 pub use creation::{NO_ARGUMENTS, founded_address};
 pub use data_type::{Case, Named, Plain, Type};
-pub use description::{Description, Event, Field, FieldKind, INIT, Index, Method, MethodKind, UPGRADE};
+pub use description::{
+    Description, Event, Field, FieldKind, INIT, Index, Method, MethodKind, UPGRADE,
+};
 pub use dry_run::dry_run;
 pub use engine::{call_once, describe};
 pub use entry::{Replay, Touched};

@@ -1,7 +1,8 @@
 //! Accounts at earlier cuts, for proofs about a cut that was proven while the ledger went on.
 //!
-//! Each cut leaves the earlier values of the accounts that it changed, in memory and bounded. Undoing these changes gives the accounts of an
-//! earlier cut. Whoever asks for them builds the trie.
+//! Each cut leaves the earlier values of the accounts that it changed, in memory and bounded.
+//! Undoing these changes gives the accounts of an earlier cut. Whoever asks for them builds the
+//! trie.
 
 use crate::account::{Account, StateParts, leaf_of};
 use crate::{AccountProof, LedgerError};
@@ -9,21 +10,25 @@ use smt_trie::{Settings, Trie};
 use smt_types::{Address, Epoch, ShardAddress};
 use std::collections::{BTreeMap, VecDeque};
 
-/// Changes of accounts remembered for each level of a network above the first: at full load those of a minute and a half, some 30 MB.
+/// Changes of accounts remembered for each level of a network above the first: at full load those
+/// of a minute and a half, some 30 MB.
 const CHANGES_PER_LEVEL: usize = 1 << 19;
 /// Cuts remembered.
 const CUTS_MAX: usize = 4096;
-/// How long a cut is remembered after the next has replaced it, for each level. A proof comes much sooner.
+/// How long a cut is remembered after the next has replaced it, for each level. A proof comes much
+/// sooner.
 const AGE_US_PER_LEVEL: u64 = 15 * 60 * 1_000_000;
 /// So few changes take less than a megabyte, and are not forgotten for their age.
 const CHANGES_FEW: usize = 1 << 14;
 
-/// Each level of the tree of proofs delays the global proof, so a shard of a higher network remembers more.
+/// Each level of the tree of proofs delays the global proof, so a shard of a higher network
+/// remembers more.
 fn levels(shard: ShardAddress) -> u8 {
     shard.level().saturating_sub(1).max(1)
 }
 
-/// How long a shard remembers a replaced cut. With limits on size alone, light traffic would make memory grow for more than an hour.
+/// How long a shard remembers a replaced cut. With limits on size alone, light traffic would make
+/// memory grow for more than an hour.
 pub(crate) fn age_us_max(shard: ShardAddress) -> u64 {
     AGE_US_PER_LEVEL.saturating_mul(levels(shard).into())
 }
@@ -63,7 +68,10 @@ impl Past {
     ) {
         self.changes = self.changes.saturating_add(changed.len());
         self.cuts.push_back(Earlier { epoch, replaced_us, parts, changed });
-        while self.changes > self.changes_max || self.cuts.len() > CUTS_MAX || self.has_expired_cut(replaced_us) {
+        while self.changes > self.changes_max
+            || self.cuts.len() > CUTS_MAX
+            || self.has_expired_cut(replaced_us)
+        {
             let Some(oldest) = self.cuts.pop_front() else { return };
             self.changes = self.changes.saturating_sub(oldest.changed.len());
         }
@@ -71,7 +79,8 @@ impl Past {
 
     fn has_expired_cut(&self, now_us: u64) -> bool {
         let since_us = now_us.saturating_sub(self.age_us_max);
-        self.changes > CHANGES_FEW && self.cuts.front().is_some_and(|oldest| oldest.replaced_us < since_us)
+        self.changes > CHANGES_FEW
+            && self.cuts.front().is_some_and(|oldest| oldest.replaced_us < since_us)
     }
 
     /// Parts of the state at `epoch`.
@@ -81,7 +90,10 @@ impl Past {
     }
 
     /// Parts of the state at `epoch`, and what accounts were then that have changed since.
-    pub(crate) fn at(&self, epoch: Epoch) -> Option<(StateParts, BTreeMap<Address, Option<Account>>)> {
+    pub(crate) fn at(
+        &self,
+        epoch: Epoch,
+    ) -> Option<(StateParts, BTreeMap<Address, Option<Account>>)> {
         let parts = self.parts(epoch)?;
         let first = self.cuts.partition_point(|cut| cut.epoch < epoch);
         // The oldest change counts, so it is entered last.
@@ -117,7 +129,8 @@ impl CutAccounts {
         let CutAccounts { shard, parts, accounts } = self;
         let settings = Settings { root_depth: shard.level(), ..Settings::default() };
         let leaves = accounts.iter().map(|(address, account)| (address.0, leaf_of(account)));
-        let trie = Trie::build(settings, leaves).map_err(|source| LedgerError::Accounts { shard, source })?;
+        let trie = Trie::build(settings, leaves)
+            .map_err(|source| LedgerError::Accounts { shard, source })?;
         Ok(CutTrie { parts, trie })
     }
 }
@@ -126,7 +139,8 @@ impl CutTrie {
     /// Whether the accounts are those that the parts commit to.
     #[must_use]
     pub fn matches_parts(&self) -> bool {
-        (self.trie.root().hash, self.trie.root().sum) == (self.parts.accounts.0, self.parts.supply.0)
+        (self.trie.root().hash, self.trie.root().sum)
+            == (self.parts.accounts.0, self.parts.supply.0)
     }
 
     /// The account, or its absence, provable against the header of this cut.
@@ -161,8 +175,17 @@ mod tests {
         let mut past = Past::new(ShardAddress::ROOT);
         let cuts = [(0, 100u64, CHANGES_FEW, 0), (1, 115, 1, 0), (2, 116, 1, 1), (3, 500, 1, 1)];
         for (epoch, minute, changes, oldest) in cuts {
-            past.push(Epoch(epoch), minute.saturating_mul(60_000_000), parts, vec![(Address([0; 32]), None); changes]);
-            assert_eq!((0..4).find(|epoch| past.parts(Epoch(*epoch)).is_some()), Some(oldest), "in minute {minute}");
+            past.push(
+                Epoch(epoch),
+                minute.saturating_mul(60_000_000),
+                parts,
+                vec![(Address([0; 32]), None); changes],
+            );
+            assert_eq!(
+                (0..4).find(|epoch| past.parts(Epoch(*epoch)).is_some()),
+                Some(oldest),
+                "in minute {minute}"
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! What a cut would change (`docs/internals/protocol.md`, 4.5). Everything is computed and checked here, and nothing is changed.
+//! What a cut would change (`docs/internals/protocol.md`, 4.5). Everything is computed and checked
+//! here, and nothing is changed.
 
 use crate::account::{Account, Accounts};
 use crate::history::{Entry, Fate};
@@ -11,7 +12,9 @@ use smt_consensus::table::PREFETCH_MAX;
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Content, Credit, Parcel};
 use smt_types::payment::Memo;
-use smt_types::{Address, Amount, CutValue, Digest, Domain, Payment, PaymentId, Seq, ShardAddress, Slot, hash};
+use smt_types::{
+    Address, Amount, CutValue, Digest, Domain, Payment, PaymentId, Seq, ShardAddress, Slot, hash,
+};
 use std::collections::BTreeMap;
 use std::mem::take;
 
@@ -23,7 +26,8 @@ pub(crate) struct Base<'a> {
     pub(crate) links: &'a BTreeMap<ShardAddress, Link>,
     pub(crate) levels: &'a SierpinskiClock,
     pub(crate) supply: Amount,
-    /// The fee of each payment, and the account that collects it. Without prices there is none, and the fee is 0.
+    /// The fee of each payment, and the account that collects it. Without prices there is none, and
+    /// the fee is 0.
     pub(crate) fee: Amount,
     pub(crate) fee_account: Option<Address>,
     pub(crate) objects: &'a Objects,
@@ -59,19 +63,29 @@ pub(crate) struct Planned {
 }
 
 impl Planned {
-    /// Binds everything that [`Base::plan`] looks at, and not the stamps of a value: they are set after its first check.
-    /// Cost: hashes 32 bytes a payment.
-    pub(crate) fn key(value: &CutValue, payments: &[Known<'_>], credits: &[(ShardAddress, Vec<Parcel>)]) -> Digest {
+    /// Binds everything that [`Base::plan`] looks at, and not the stamps of a value: they are set
+    /// after its first check. Cost: hashes 32 bytes a payment.
+    pub(crate) fn key(
+        value: &CutValue,
+        payments: &[Known<'_>],
+        credits: &[(ShardAddress, Vec<Parcel>)],
+    ) -> Digest {
         let mut hasher = hash::hasher(Domain::CutPlan);
         let mut part = |bytes: &[u8]| {
             hasher.update(bytes);
         };
-        part(&smt_types::codec::to_bytes(&(value.epoch, value.base, &value.voids, &value.consumed)));
+        part(&smt_types::codec::to_bytes(&(
+            value.epoch,
+            value.base,
+            &value.voids,
+            &value.consumed,
+        )));
         part(&u64::try_from(payments.len()).unwrap_or(u64::MAX).to_le_bytes());
         // In one piece, which is several times faster.
         part(payments.iter().map(|payment| payment.id.0.0).collect::<Vec<_>>().as_flattened());
-        let chains =
-            credits.iter().map(|(source, parcels)| (source, Vec::from_iter(parcels.iter().map(Parcel::after))));
+        let chains = credits
+            .iter()
+            .map(|(source, parcels)| (source, Vec::from_iter(parcels.iter().map(Parcel::after))));
         part(&smt_types::codec::to_bytes(&Vec::from_iter(chains)));
         Digest(*hasher.finalize().as_bytes())
     }
@@ -80,7 +94,8 @@ impl Planned {
 /// What one payment, void or credit changes at one account.
 struct Change {
     address: Address,
-    /// What is added. A payer's first change has the balance before the cut in it, which saves a look-up.
+    /// What is added. A payer's first change has the balance before the cut in it, which saves a
+    /// look-up.
     amount: i128,
     /// The payer's next seq; 0 for a payee and for an object.
     next_seq: Seq,
@@ -91,9 +106,10 @@ impl Base<'_> {
         self.accounts.get(address).copied().unwrap_or_default()
     }
 
-    /// Checks a cut and computes what it changes. `sent`: what objects have sent in its entries of the log, whose gas has cost `gas_fees`. That never makes a cut
-    /// invalid: objects spend only what earlier cuts have credited to them. Nor does a lack of room for messages, because a refusal
-    /// takes back only what this cut has credited.
+    /// Checks a cut and computes what it changes. `sent`: what objects have sent in its entries of
+    /// the log, whose gas has cost `gas_fees`. That never makes a cut invalid: objects spend only
+    /// what earlier cuts have credited to them. Nor does a lack of room for messages, because a
+    /// refusal takes back only what this cut has credited.
     pub(crate) fn plan(
         &self,
         value: &CutValue,
@@ -140,11 +156,26 @@ impl Base<'_> {
             passed.payment.map(|Joining { id, index, .. }| Joined { slot: passed.slot, id, index })
         }));
         let entries = slots.iter().map(entry).collect();
-        Ok(Plan { joined, entries, accounts, links, outgoing, for_objects, fees, refused, levels, supply })
+        Ok(Plan {
+            joined,
+            entries,
+            accounts,
+            links,
+            outgoing,
+            for_objects,
+            fees,
+            refused,
+            levels,
+            supply,
+        })
     }
 
     /// The slots this cut passes, ascending, each with its payment or none where it is void.
-    fn slots<'p>(&self, value: &CutValue, payments: &[Known<'p>]) -> Result<Vec<Passed<'p>>, CutError> {
+    fn slots<'p>(
+        &self,
+        value: &CutValue,
+        payments: &[Known<'p>],
+    ) -> Result<Vec<Passed<'p>>, CutError> {
         let mut slots: Vec<Passed<'p>> = Vec::with_capacity(payments.len());
         let prefetched = payments.chunks(PREFETCH_MAX).flat_map(|payments| {
             self.accounts.prefetch(payments.iter().map(|known| &known.slot.payer));
@@ -163,13 +194,22 @@ impl Base<'_> {
             }
         }
         let rest = |passed: &Passed<'_>| passed.payment.map(|joining| (joining.id, joining.index));
-        slots.sort_unstable_by(|one, other| one.slot.cmp(&other.slot).then_with(|| rest(one).cmp(&rest(other))));
+        slots.sort_unstable_by(|one, other| {
+            one.slot.cmp(&other.slot).then_with(|| rest(one).cmp(&rest(other)))
+        });
         slots.dedup_by_key(|passed| (passed.slot, passed.payment.map(|joining| joining.id)));
         for pair in slots.windows(2) {
-            if let [Passed { slot, payment: Some(first), .. }, Passed { slot: next, payment: Some(second), .. }] = pair
+            if let [
+                Passed { slot, payment: Some(first), .. },
+                Passed { slot: next, payment: Some(second), .. },
+            ] = pair
                 && slot == next
             {
-                return Err(CutError::TwoAtSlot { slot: *slot, first: first.id, second: second.id });
+                return Err(CutError::TwoAtSlot {
+                    slot: *slot,
+                    first: first.id,
+                    second: second.id,
+                });
             }
         }
         for slot in value.voids.iter() {
@@ -188,8 +228,8 @@ impl Base<'_> {
     }
 }
 
-/// A payment that joins, and its index among those given. Payee and amount are copies: once sorted, payments would be read from all over the
-/// memory.
+/// A payment that joins, and its index among those given. Payee and amount are copies: once sorted,
+/// payments would be read from all over the memory.
 #[derive(Clone, Copy)]
 struct Joining<'p> {
     id: PaymentId,
@@ -248,13 +288,15 @@ impl Planner<'_> {
 
     /// Passes the next slots of one payer.
     fn pass(&mut self, slots: &[Passed<'_>]) -> Result<(), CutError> {
-        let Account { mut balance, next_seq: mut next } = slots.first().map(|first| first.payer).unwrap_or_default();
+        let Account { mut balance, next_seq: mut next } =
+            slots.first().map(|first| first.payer).unwrap_or_default();
         for Passed { slot, payment, .. } in slots.iter().copied() {
             if slot.seq != next {
                 return Err(CutError::Gap { slot, next });
             }
             next = next.next().ok_or(CutError::Overflow)?;
-            let debit = payment.map_or(Ok(0), |joining| self.charge(joining.amount, self.base.fee))?;
+            let debit =
+                payment.map_or(Ok(0), |joining| self.charge(joining.amount, self.base.fee))?;
             let amount = i128::from(take(&mut balance).0).saturating_sub(debit);
             self.changes.push(Change { address: slot.payer, amount, next_seq: next });
             let Some(Joining { id, payee, amount, memo, .. }) = payment else { continue };
@@ -262,13 +304,21 @@ impl Planner<'_> {
                 self.add(payee, amount.0.into());
             } else {
                 let content = Content::Memo(memo.clone());
-                self.send(Credit { payer: slot.payer, seq: slot.seq, payment: id, payee, amount, content });
+                self.send(Credit {
+                    payer: slot.payer,
+                    seq: slot.seq,
+                    payment: id,
+                    payee,
+                    amount,
+                    content,
+                });
             }
         }
         Ok(())
     }
 
-    /// Credits the payee if it lives here, and otherwise issues the credit for the next shard on its route.
+    /// Credits the payee if it lives here, and otherwise issues the credit for the next shard on
+    /// its route.
     fn send(&mut self, credit: Credit) {
         if !credit.travels() {
             return;
@@ -280,8 +330,13 @@ impl Planner<'_> {
         }
     }
 
-    /// Consumes what the value names. A credit for another shard leaves again with this cut, and changes nothing here but the two channels.
-    fn consume(&mut self, value: &CutValue, credits: &[(ShardAddress, Vec<Parcel>)]) -> Result<(), CutError> {
+    /// Consumes what the value names. A credit for another shard leaves again with this cut, and
+    /// changes nothing here but the two channels.
+    fn consume(
+        &mut self,
+        value: &CutValue,
+        credits: &[(ShardAddress, Vec<Parcel>)],
+    ) -> Result<(), CutError> {
         let Base { shard, routes, .. } = *self.base;
         for named in value.consumed.iter() {
             let source = named.source;
@@ -293,8 +348,12 @@ impl Planner<'_> {
             let given = credits.iter().find(|(given, _)| *given == source);
             let mut parcels = given.into_iter().flat_map(|(_, parcels)| parcels);
             while cursor.count < named.count {
-                let is_next = |parcel: &&Parcel| parcel.before() == cursor || planted(Bug::CreditTwice);
-                let parcel = parcels.next().filter(is_next).filter(|parcel| parcel.after().count <= named.count);
+                let is_next =
+                    |parcel: &&Parcel| parcel.before() == cursor || planted(Bug::CreditTwice);
+                let parcel = parcels
+                    .next()
+                    .filter(is_next)
+                    .filter(|parcel| parcel.after().count <= named.count);
                 let parcel = parcel.ok_or(foreign(cursor.count))?;
                 for (number, credit) in parcel.numbered() {
                     if !routes.carries(source, shard, credit) {
@@ -322,7 +381,8 @@ impl Planner<'_> {
         Ok(packed)
     }
 
-    /// Keeps the messages for which there is room, those with money first, and refuses the others. Returns the replies that refuse them.
+    /// Keeps the messages for which there is room, those with money first, and refuses the others.
+    /// Returns the replies that refuse them.
     fn admit(&mut self) -> Vec<Credit> {
         if self.for_objects.is_empty() {
             return Vec::new();
@@ -330,7 +390,9 @@ impl Planner<'_> {
         let (brought, mut room) = (take(&mut self.for_objects), self.base.objects.room());
         let mut fits = vec![false; brought.len()];
         for has_money in [true, false] {
-            for (credit, fits) in brought.iter().zip(&mut fits).filter(|(credit, _)| credit.has_money() == has_money) {
+            for (credit, fits) in
+                brought.iter().zip(&mut fits).filter(|(credit, _)| credit.has_money() == has_money)
+            {
                 *fits = match credit.is_reply() {
                     true => self.base.shard.contains(&credit.payer) || room.expects(credit),
                     false => room.take(credit),
@@ -342,7 +404,8 @@ impl Planner<'_> {
             if fits {
                 self.for_objects.push(credit);
             } else if !credit.is_reply() {
-                let back = credit.refused("shard_busy", "too many messages wait for this object and its shard");
+                let back = credit
+                    .refused("shard_busy", "too many messages wait for this object and its shard");
                 self.add(back.payer, i128::from(back.amount.0).saturating_neg());
                 self.send(back.clone());
                 refused.push(back);
@@ -355,7 +418,9 @@ impl Planner<'_> {
     fn turnover(&self) -> impl Iterator<Item = Result<(ShardAddress, u128, u128), CutError>> + '_ {
         self.links.iter().map(|(peer, link)| {
             let before = self.base.links.get(peer).copied().unwrap_or_default();
-            let grown = |now: &Channel, then: &Channel| now.sum.checked_sub(then.sum).ok_or(CutError::Overflow);
+            let grown = |now: &Channel, then: &Channel| {
+                now.sum.checked_sub(then.sum).ok_or(CutError::Overflow)
+            };
             Ok((*peer, grown(&link.sent, &before.sent)?, grown(&link.received, &before.received)?))
         })
     }
@@ -387,8 +452,13 @@ impl Planner<'_> {
         let after = |changes: &[Change]| {
             let address = changes.first().map(|change| change.address).unwrap_or_default();
             let next_seq = changes.iter().map(|change| change.next_seq).max().unwrap_or_default();
-            let before = if next_seq == Seq(0) { self.base.account(&address) } else { Account::default() };
-            let left = changes.iter().map(|change| change.amount).chain([before.balance.0.into()]).sum::<i128>();
+            let before =
+                if next_seq == Seq(0) { self.base.account(&address) } else { Account::default() };
+            let left = changes
+                .iter()
+                .map(|change| change.amount)
+                .chain([before.balance.0.into()])
+                .sum::<i128>();
             let fault = if left < 0 { CutError::Negative(address) } else { CutError::Overflow };
             let balance = u64::try_from(left).map(Amount).map_err(|_| fault)?;
             Ok((address, Account { balance, next_seq: next_seq.max(before.next_seq) }))
@@ -400,7 +470,8 @@ impl Planner<'_> {
         Ok(accounts)
     }
 
-    /// The sum of all balances, which still fits 64 bits. Only forged credits of a lost source shard can break this.
+    /// The sum of all balances, which still fits 64 bits. Only forged credits of a lost source
+    /// shard can break this.
     fn supply(&self) -> Result<Amount, CutError> {
         let (mut plus, mut minus) = (u128::from(self.base.supply.0), 0u128);
         for turnover in self.turnover() {

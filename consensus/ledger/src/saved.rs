@@ -1,12 +1,14 @@
-//! How accounts are stored: as a log of rows, from which old rows are deleted as fast as new ones are added.
+//! How accounts are stored: as a log of rows, from which old rows are deleted as fast as new ones
+//! are added.
 //!
-//! A row per account would be written again with every payment of its owner, and a copy of all accounts is too large for one write set.
-//! So a cut writes one row with the accounts that it has changed, and with as many more from a *sweep*, which goes round the address space.
-//! Once the sweep has gone a full lap since a row was written, later rows contain all accounts, and that row is deleted. This is a fuzzy
-//! checkpoint, as in ARIES (Mohan et al., 1992).
+//! A row per account would be written again with every payment of its owner, and a copy of all
+//! accounts is too large for one write set. So a cut writes one row with the accounts that it has
+//! changed, and with as many more from a *sweep*, which goes round the address space. Once the
+//! sweep has gone a full lap since a row was written, later rows contain all accounts, and that row
+//! is deleted. This is a fuzzy checkpoint, as in ARIES (Mohan et al., 1992).
 //!
-//! A changed account costs 2 × 48 bytes, whatever the size of the state. Opening reads about twice the state, and the last mention of each
-//! account counts.
+//! A changed account costs 2 × 48 bytes, whatever the size of the state. Opening reads about twice
+//! the state, and the last mention of each account counts.
 //!
 //! | column | key | value |
 //! | --- | --- | --- |
@@ -32,8 +34,9 @@ const SWEEP_MIN: usize = 64;
 /// Longest row. No cut changes nearly so many accounts.
 const ROW_BYTES_MAX: usize = 1 << 30;
 
-/// A store has two places for the rows of accounts and objects. One is in use. A fetched state is written to the other, in as many
-/// write sets as it takes, and then one small set changes sides. So a crash leaves the old state or the new one.
+/// A store has two places for the rows of accounts and objects. One is in use. A fetched state is
+/// written to the other, in as many write sets as it takes, and then one small set changes sides.
+/// So a crash leaves the old state or the new one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub(crate) enum Side {
     #[default]
@@ -56,7 +59,9 @@ impl Side {
 }
 
 /// How far the sweep has come.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize,
+)]
 struct Cursor {
     /// The number of complete laps.
     lap: u64,
@@ -65,11 +70,15 @@ struct Cursor {
 }
 
 impl Cursor {
-    /// Moves over at most `count` accounts of `trie`, but not beyond the end of the lap, and returns them.
+    /// Moves over at most `count` accounts of `trie`, but not beyond the end of the lap, and
+    /// returns them.
     fn sweep(&mut self, trie: &Trie, count: usize) -> Vec<(Address, Account)> {
         // The trie holds what `leaf_of` has made.
         let read = |value: &[u8]| Account::from_bytes(value, value.len()).unwrap_or_default();
-        let mut ahead = trie.current().iter_from(self.next.0).map(|(key, entry)| (Address(*key), read(entry.value)));
+        let mut ahead = trie
+            .current()
+            .iter_from(self.next.0)
+            .map(|(key, entry)| (Address(*key), read(entry.value)));
         let swept = ahead.by_ref().take(count).collect();
         *self = match ahead.next() {
             Some((next, _)) => Cursor { next, ..*self },
@@ -113,7 +122,9 @@ impl Extent {
 
     /// All accounts of `trie` as the rows of a new log.
     pub(crate) fn bulk(side: Side, trie: &Trie) -> impl Iterator<Item = Write> {
-        (0u64..).zip(pages(trie)).map(move |(number, row)| put(side.accounts(), row_key(number), &row))
+        (0u64..)
+            .zip(pages(trie))
+            .map(move |(number, row)| put(side.accounts(), row_key(number), &row))
     }
 }
 
@@ -132,17 +143,26 @@ pub(crate) struct Saved {
 impl Saved {
     /// What the store holds after [`Extent::bulk`].
     pub(crate) fn whole(trie: &Trie) -> Saved {
-        Saved { extent: Extent::whole(Side::default(), trie), cursors: pages(trie).map(|(cursor, _)| cursor).collect() }
+        Saved {
+            extent: Extent::whole(Side::default(), trie),
+            cursors: pages(trie).map(|(cursor, _)| cursor).collect(),
+        }
     }
 
     /// Writes what a cut has changed; `trie` is the state after it.
-    pub(crate) fn save(&mut self, changed: &[(Address, Account)], trie: &Trie, writes: &mut Vec<Write>) {
+    pub(crate) fn save(
+        &mut self,
+        changed: &[(Address, Account)],
+        trie: &Trie,
+        writes: &mut Vec<Write>,
+    ) {
         if changed.is_empty() {
             return;
         }
         let Extent { side, first, end } = &mut self.extent;
         let mut cursor = self.cursors.back().copied().unwrap_or_default();
-        // With a slower sweep, accounts that come and go just ahead of the cursor could hold it up for ever.
+        // With a slower sweep, accounts that come and go just ahead of the cursor could hold it up
+        // for ever.
         let swept = cursor.sweep(trie, changed.len().max(SWEEP_MIN));
         writes.push(put(side.accounts(), row_key(*end), &(cursor, [changed, &swept].concat())));
         *end = end.saturating_add(1);
@@ -154,8 +174,12 @@ impl Saved {
     }
 
     /// Reads the rows back. Also returns all accounts, ascending by address.
-    pub(crate) fn load(extent: Extent, reader: &dyn Reader) -> Result<(Saved, Vec<(Address, Account)>), LedgerError> {
-        let (mut cursors, mut accounts, mut numbers) = (VecDeque::new(), Vec::new(), extent.first..extent.end);
+    pub(crate) fn load(
+        extent: Extent,
+        reader: &dyn Reader,
+    ) -> Result<(Saved, Vec<(Address, Account)>), LedgerError> {
+        let (mut cursors, mut accounts, mut numbers) =
+            (VecDeque::new(), Vec::new(), extent.first..extent.end);
         for (key, value) in stored::rows(reader, extent.side.accounts(), &[], &[]) {
             if numbers.next().map(row_key) != Some(key) {
                 return Err(wrong_key("accounts"));
@@ -167,7 +191,8 @@ impl Saved {
         if !numbers.is_empty() {
             return Err(wrong_key("accounts"));
         }
-        // The sort is stable, so the last mention of an account comes first, and that is the one which stays.
+        // The sort is stable, so the last mention of an account comes first, and that is the one
+        // which stays.
         accounts.reverse();
         accounts.sort_by_key(|(address, _)| *address);
         accounts.dedup_by_key(|(address, _)| *address);

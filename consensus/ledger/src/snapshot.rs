@@ -1,4 +1,5 @@
-//! A shard's whole state at one cut, for state sync. The receiver has to trust only the shard's committees.
+//! A shard's whole state at one cut, for state sync. The receiver has to trust only the shard's
+//! committees.
 //!
 //! | part | verified by |
 //! | --- | --- |
@@ -7,13 +8,16 @@
 //! | [`StateChunk`] of accounts or objects | its own way to the root of its trie, see [`smt_trie::Span`]; rows by the hashes in their leaves |
 //! | [`Outbox`] and its [`Backlog`]: credits that another shard has still to get | the outbox's chain, backwards from its end |
 //!
-//! So each part is verified on arrival and may come from any peer. [`Coverage`] verifies chunks and knows what is missing, and [`Assembly`]
-//! also keeps their content and builds the ledger. Locks, votes and keys are not part of the state.
+//! So each part is verified on arrival and may come from any peer. [`Coverage`] verifies chunks and
+//! knows what is missing, and [`Assembly`] also keeps their content and builds the ledger. Locks,
+//! votes and keys are not part of the state.
 //!
-//! Once a committee is known to have closed, only its closing header is accepted, because its old keys may have leaked since.
+//! Once a committee is known to have closed, only its closing header is accepted, because its old
+//! keys may have leaked since.
 //!
-//! [`ShardLedger::hold`] keeps a cut readable while later ones are executed, until [`ShardLedger::release`]. That costs the rows
-//! that have been replaced since, and old versions of the tries ([`ShardLedger::held_bytes`]).
+//! [`ShardLedger::hold`] keeps a cut readable while later ones are executed, until
+//! [`ShardLedger::release`]. That costs the rows that have been replaced since, and old versions of
+//! the tries ([`ShardLedger::held_bytes`]).
 
 mod assembly;
 mod chunk;
@@ -77,8 +81,12 @@ pub enum SnapshotError {
     /// The header names a committee that no known hand-over leads to. Its sender may be honest.
     #[error("the header of epoch {0} names a committee that no known hand-over leads to")]
     Unknown(Epoch),
-    /// The header is by a committee that has closed, and is not its last one. Its sender may be honest.
-    #[error("the committee that signed the state has closed with epoch {0}; only that state and later ones are taken")]
+    /// The header is by a committee that has closed, and is not its last one. Its sender may be
+    /// honest.
+    #[error(
+        "the committee that signed the state has closed with epoch {0}; only that state and later \
+         ones are taken"
+    )]
     Closed(Epoch),
     /// The state follows rules that this program does not know.
     #[error(
@@ -137,19 +145,27 @@ fn verify_header(
     let header = &certified.header;
     let committee = succession.at(header.epoch);
     match succession.hand_over_after(header.epoch) {
-        Some(hand_over) if hand_over.header != *header => Err(SnapshotError::Closed(hand_over.header.epoch)),
-        None if header.committee != committee.element() => Err(SnapshotError::Unknown(header.epoch)),
+        Some(hand_over) if hand_over.header != *header => {
+            Err(SnapshotError::Closed(hand_over.header.epoch))
+        }
+        None if header.committee != committee.element() => {
+            Err(SnapshotError::Unknown(header.epoch))
+        }
         _ => Ok(certified.verify(committee, checker)?),
     }
 }
 
 impl Opening {
-    /// Checks the header's signatures and that everything is what it commits to. Cost: q double signatures, and the hashes of two
-    /// tries over the channels.
+    /// Checks the header's signatures and that everything is what it commits to. Cost: q double
+    /// signatures, and the hashes of two tries over the channels.
     ///
     /// # Errors
     /// [`SnapshotError`] naming the first fault.
-    pub fn verify(&self, succession: &Succession, checker: &dyn Checker) -> Result<(), SnapshotError> {
+    pub fn verify(
+        &self,
+        succession: &Succession,
+        checker: &dyn Checker,
+    ) -> Result<(), SnapshotError> {
         verify_header(&self.certified, succession, checker)?;
         let rules = self.certified.header.rules;
         if rules > Rules::NEWEST {
@@ -174,7 +190,8 @@ impl Opening {
     /// The channels by peer.
     #[must_use]
     pub fn links(&self) -> BTreeMap<ShardAddress, Link> {
-        let link = |link: &LinkChange| (link.peer, Link { sent: link.sent, received: link.received });
+        let link =
+            |link: &LinkChange| (link.peer, Link { sent: link.sent, received: link.received });
         self.links.0.iter().map(link).collect()
     }
 }
@@ -184,11 +201,16 @@ impl Head {
     ///
     /// # Errors
     /// [`SnapshotError`] naming the first fault.
-    pub fn verify(&self, succession: &Succession, checker: &dyn Checker) -> Result<(), SnapshotError> {
+    pub fn verify(
+        &self,
+        succession: &Succession,
+        checker: &dyn Checker,
+    ) -> Result<(), SnapshotError> {
         self.opening.verify(succession, checker)?;
         same("history", history::commitment(&self.history), self.opening.parts.history)?;
         let (header, value) = (&self.opening.certified.header, &self.decision.value);
-        let is_of_header = (value.network, value.shard, value.epoch) == (header.network, header.shard, header.epoch)
+        let is_of_header = (value.network, value.shard, value.epoch)
+            == (header.network, header.shard, header.epoch)
             && (value.lamport, value.dense) == (header.lamport, header.dense)
             && self.history.size() == header.epoch.0;
         let committee = succession.at(header.epoch);

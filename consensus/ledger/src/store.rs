@@ -10,7 +10,8 @@
 //! | `SecondAccount`, `SecondObject` | as `Account` and `Object` | the same on the store's other side, see `saved.rs` |
 //! | `LedgerMeta` | `cut` | shard, limits, fee account, epoch, history accumulator, per-level sums, rules, end of the log |
 //!
-//! All values are canonical bytes. The ledger never reads outbox credits back: the protocol reads them from the store when it sends them.
+//! All values are canonical bytes. The ledger never reads outbox credits back: the protocol reads
+//! them from the store when it sends them.
 
 use crate::account::Account;
 use crate::error::{LedgerError, read, wrong_key};
@@ -27,8 +28,9 @@ use std::collections::BTreeMap;
 /// Key of the one record in the meta column.
 const META_KEY: &[u8] = b"cut";
 
-/// Longest meta record: shard 5 B, limits 37 B, fee account 33 B, epoch 8 B, history 8 B and at most 48 hashes, at most 9 levels of two entries of
-/// 40 B, and their count; what is saved of the accounts, 17 B; the rules, 2 B; the end of the log, 40 B.
+/// Longest meta record: shard 5 B, limits 37 B, fee account 33 B, epoch 8 B, history 8 B and at
+/// most 48 hashes, at most 9 levels of two entries of 40 B, and their count; what is saved of the
+/// accounts, 17 B; the rules, 2 B; the end of the log, 40 B.
 const META_BYTES_MAX: usize = 5 + 37 + 33 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 17 + 2 + 40;
 
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -69,7 +71,10 @@ pub(crate) fn link_write(peer: ShardAddress, link: &Link) -> Write {
 ///
 /// # Errors
 /// [`LedgerError`] for an empty store, another shard's, and damaged records.
-pub fn accounts(shard: ShardAddress, reader: &dyn Reader) -> Result<Vec<(Address, Account)>, LedgerError> {
+pub fn accounts(
+    shard: ShardAddress,
+    reader: &dyn Reader,
+) -> Result<Vec<(Address, Account)>, LedgerError> {
     Ok(Saved::load(read_meta(shard, reader)?.saved, reader)?.1)
 }
 

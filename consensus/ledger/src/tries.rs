@@ -2,7 +2,8 @@
 
 use smt_trie::{Key, Leaf, Settings, Trie, UpdateError};
 
-/// Leaves that are entered at a time. A trie keeps working memory for its largest batch, some hundred bytes a leaf.
+/// Leaves that are entered at a time. A trie keeps working memory for its largest batch, some
+/// hundred bytes a leaf.
 const SLICE_LEAVES: usize = 1 << 16;
 
 /// As [`Trie::build`], but a key that comes twice may go unnoticed.

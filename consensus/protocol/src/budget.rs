@@ -1,9 +1,11 @@
 //! A shard's budget for objects: one bucket of fuel and one of bytes (protocol.md 9.7).
 //!
-//! The log's time fills both at the rates of its [`Budgets`], up to one second's worth. An item runs only while neither is empty, and may
-//! overdraw them. So in t seconds of the log, items use at most the budget of t + 1 seconds and one more call.
+//! The log's time fills both at the rates of its [`Budgets`], up to one second's worth. An item
+//! runs only while neither is empty, and may overdraw them. So in t seconds of the log, items use
+//! at most the budget of t + 1 seconds and one more call.
 //!
-//! Amounts are compared as the time in which their bucket regains them, in nanoseconds. That gives fuel and bytes a common measure.
+//! Amounts are compared as the time in which their bucket regains them, in nanoseconds. That gives
+//! fuel and bytes a common measure.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::gas::BYTE_GAS;
@@ -13,7 +15,8 @@ use smt_types::{Address, Budgets, LaneId};
 /// What a full bucket holds.
 const FULL_NS: u64 = 1_000_000_000;
 
-/// Once the items of an entry have used so much fuel, the rest of them do not run. This keeps each entry short, however full the buckets are.
+/// Once the items of an entry have used so much fuel, the rest of them do not run. This keeps each
+/// entry short, however full the buckets are.
 pub const ENTRY_FUEL: u64 = 10_000_000;
 
 /// Bytes of an entry beside its items: its header, a vote, and the rows that every entry changes.
@@ -25,7 +28,8 @@ pub const ITEM_BYTES: u64 = 256;
 /// Bytes by which entries may overdraw their bucket and still get votes.
 pub const OVERDRAFT_BYTES: u64 = 8 << 20;
 
-/// Bytes that entries in no cut may have used. Replicas keep them in memory, so beyond this the log waits for a cut.
+/// Bytes that entries in no cut may have used. Replicas keep them in memory, so beyond this the log
+/// waits for a cut.
 pub const UNCUT_BYTES_MAX: u64 = 128 << 20;
 
 /// Fuel and bytes.
@@ -42,7 +46,10 @@ impl Cost {
     #[must_use]
     pub fn of_listing(item: &Item) -> Cost {
         let arguments = item.signed().map_or(0, |signed| signed.operation.arguments.len());
-        Cost { fuel: 0, bytes: ITEM_BYTES.saturating_add(u64::try_from(arguments).unwrap_or(u64::MAX)) }
+        Cost {
+            fuel: 0,
+            bytes: ITEM_BYTES.saturating_add(u64::try_from(arguments).unwrap_or(u64::MAX)),
+        }
     }
 
     /// What it costs on a network with prices.
@@ -54,11 +61,13 @@ impl Cost {
     /// The time in which both buckets regain it.
     #[must_use]
     pub fn time_ns(self, budgets: &Budgets) -> u64 {
-        time_ns(self.fuel, budgets.fuel_per_second).max(time_ns(self.bytes, budgets.bytes_per_second))
+        time_ns(self.fuel, budgets.fuel_per_second)
+            .max(time_ns(self.bytes, budgets.bytes_per_second))
     }
 }
 
-/// A party among which the sequencer divides the budget (protocol.md 9.8). One with an address weighs as much as that has units of storage.
+/// A party among which the sequencer divides the budget (protocol.md 9.8). One with an address
+/// weighs as much as that has units of storage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Share {
     /// The deliveries of messages. They weigh as much as all shares with an address together.
@@ -67,7 +76,8 @@ pub enum Share {
     Confirmations,
     /// The operations that a key pays for.
     Caller(Address),
-    /// The operations that an object pays for on behalf of its members and its owner. Without prices, this is all of an object's work.
+    /// The operations that an object pays for on behalf of its members and its owner. Without
+    /// prices, this is all of an object's work.
     Members(Address),
     /// The operations that an object pays for on behalf of its guests.
     Guests(Address),
@@ -132,7 +142,8 @@ impl Budget {
     #[must_use]
     pub fn at(self, time_us: u64) -> Budget {
         let passed_ns = time_us.saturating_sub(self.time_us).saturating_mul(1_000);
-        let [fuel_ns, bytes_ns] = [self.fuel_ns, self.bytes_ns].map(|ns| ns.saturating_sub(passed_ns));
+        let [fuel_ns, bytes_ns] =
+            [self.fuel_ns, self.bytes_ns].map(|ns| ns.saturating_sub(passed_ns));
         Budget { time_us: time_us.max(self.time_us), fuel_ns, bytes_ns, ..self }
     }
 
@@ -140,7 +151,10 @@ impl Budget {
     pub fn spend(&mut self, Cost { fuel, bytes }: Cost, budgets: &Budgets) {
         self.fuel_ns = self.fuel_ns.saturating_add(time_ns(fuel, budgets.fuel_per_second));
         self.bytes_ns = self.bytes_ns.saturating_add(time_ns(bytes, budgets.bytes_per_second));
-        self.total = Cost { fuel: self.total.fuel.saturating_add(fuel), bytes: self.total.bytes.saturating_add(bytes) };
+        self.total = Cost {
+            fuel: self.total.fuel.saturating_add(fuel),
+            bytes: self.total.bytes.saturating_add(bytes),
+        };
     }
 
     /// What the lower bucket holds; 0 if it is empty or overdrawn.
@@ -158,12 +172,20 @@ impl Budget {
         }
     }
 
-    /// Whether the next `entries` would overdraw the byte bucket too far at the stamp of the last one, even if none of their items runs.
-    pub fn is_overdrawn_by<'a>(mut self, entries: impl Iterator<Item = &'a Entry>, budgets: &Budgets) -> bool {
+    /// Whether the next `entries` would overdraw the byte bucket too far at the stamp of the last
+    /// one, even if none of their items runs.
+    pub fn is_overdrawn_by<'a>(
+        mut self,
+        entries: impl Iterator<Item = &'a Entry>,
+        budgets: &Budgets,
+    ) -> bool {
         for entry in entries {
             let bytes = entry.items.iter().map(|item| Cost::of_listing(item).bytes);
             self = self.at(entry.signed.header.dense.time_us);
-            self.spend(Cost { fuel: 0, bytes: bytes.fold(ENTRY_BYTES, u64::saturating_add) }, budgets);
+            self.spend(
+                Cost { fuel: 0, bytes: bytes.fold(ENTRY_BYTES, u64::saturating_add) },
+                budgets,
+            );
         }
         self.taken(budgets).bytes > budgets.bytes_per_second.saturating_add(OVERDRAFT_BYTES)
     }
@@ -185,10 +207,18 @@ mod tests {
 
     #[test]
     fn the_lower_bucket_decides_and_time_fills_both_up_to_a_second() {
-        let (budgets, mut budget) = (smt_types::Limits::PUBLIC.budgets(), Budget::default().at(5_000_000));
-        budget.spend(Cost { fuel: budgets.fuel_per_second / 4, bytes: budgets.bytes_per_second * 2 }, &budgets);
-        let levels = [0, 5_000_000, 6_000_000, 6_500_000, u64::MAX].map(|time_us| budget.at(time_us).level_ns());
+        let (budgets, mut budget) =
+            (smt_types::Limits::PUBLIC.budgets(), Budget::default().at(5_000_000));
+        budget.spend(
+            Cost { fuel: budgets.fuel_per_second / 4, bytes: budgets.bytes_per_second * 2 },
+            &budgets,
+        );
+        let levels = [0, 5_000_000, 6_000_000, 6_500_000, u64::MAX]
+            .map(|time_us| budget.at(time_us).level_ns());
         assert_eq!(levels, [0, 0, 0, FULL_NS / 2, FULL_NS]);
-        assert_eq!(budget.at(5_500_000).taken(&budgets), Cost { fuel: 0, bytes: budgets.bytes_per_second * 3 / 2 });
+        assert_eq!(
+            budget.at(5_500_000).taken(&budgets),
+            Cost { fuel: 0, bytes: budgets.bytes_per_second * 3 / 2 }
+        );
     }
 }

@@ -34,7 +34,9 @@ use smallvec::SmallVec;
 use smt_types::batch::Batch;
 use smt_types::report::BatchBits;
 use smt_types::vote::{Applied, Certificate, Vote, VotePart};
-use smt_types::{Address, BatchNumber, Bitmap, Digest, Epoch, PaymentId, ReplicaIndex, SignedPayment, Slot};
+use smt_types::{
+    Address, BatchNumber, Bitmap, Digest, Epoch, PaymentId, ReplicaIndex, SignedPayment, Slot,
+};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// How often the wait doubles before a payment that has missed its quorum is batched again.
@@ -46,9 +48,11 @@ pub(crate) type Position = (Digest, u16);
 /// Why a batch is in memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
-    /// It has one of its gateway's places in the window. Payments are voted on and applied only through such batches, so a report fits.
+    /// It has one of its gateway's places in the window. Payments are voted on and applied only
+    /// through such batches, so a report fits.
     Window,
-    /// It has found no place, and is here only so that the cut of this epoch can be checked and executed.
+    /// It has found no place, and is here only so that the cut of this epoch can be checked and
+    /// executed.
     Guest(Epoch),
 }
 
@@ -72,7 +76,8 @@ pub(crate) struct BatchState {
     pub(crate) slots: Vec<Slot>,
     /// Votes seen, own included.
     pub(crate) votes: BTreeMap<ReplicaIndex, VotePart>,
-    /// Certificates that prove bits which `votes` do not, and all these bits: some voter sent different votes to different replicas.
+    /// Certificates that prove bits which `votes` do not, and all these bits: some voter sent
+    /// different votes to different replicas.
     pub(crate) proofs: Vec<Certificate>,
     pub(crate) proved: Bitmap,
     /// Bits with q votes, or in a decided cut.
@@ -147,7 +152,8 @@ impl BatchState {
         !bits.without(&self.certified).without(&self.applied_here).is_empty()
     }
 
-    /// The certified bits whose payments are applied here. No report lists a guest, so of its payments only those in cuts count.
+    /// The certified bits whose payments are applied here. No report lists a guest, so of its
+    /// payments only those in cuts count.
     pub(crate) fn applied_bits(&self) -> Bitmap {
         let bits = self.certified.both(&self.applied_here);
         if self.place == Place::Window { bits } else { bits.both(&self.passed) }
@@ -169,7 +175,8 @@ impl BatchState {
     pub(crate) fn prefetch(&self, slots: &Table<Slot, SlotState>, ledger: &dyn Ledger) {
         slots.prefetch_values(&self.slots, SlotState::touch);
         let both = self.slots.iter().zip(self.batch.payments.iter());
-        let accounts: Vec<[Address; 2]> = both.map(|(slot, signed)| [slot.payer, signed.payment.payee]).collect();
+        let accounts: Vec<[Address; 2]> =
+            both.map(|(slot, signed)| [slot.payer, signed.payment.payee]).collect();
         ledger.prefetch(accounts.as_flattened());
     }
 
@@ -194,7 +201,8 @@ pub(crate) struct SlotState {
     pub(crate) credited: bool,
     /// A cut has passed the slot without a payment.
     pub(crate) void: bool,
-    /// Two different payments are certified: beyond the fault bound. Nothing is voted or applied here any more.
+    /// Two different payments are certified: beyond the fault bound. Nothing is voted or applied
+    /// here any more.
     pub(crate) forked: bool,
     /// Every payment at this slot in a live batch: (payment, batch, index), ascending. Mostly one.
     pub(crate) positions: SmallVec<[(PaymentId, Digest, u16); 1]>,
@@ -203,7 +211,10 @@ pub(crate) struct SlotState {
 impl SlotState {
     /// Reads all parts, for [`Table::prefetch_values`].
     pub(crate) fn touch(&self) -> bool {
-        self.lock.is_some() ^ self.certified.is_some() ^ self.applied.is_some() ^ self.positions.is_empty()
+        self.lock.is_some()
+            ^ self.certified.is_some()
+            ^ self.applied.is_some()
+            ^ self.positions.is_empty()
     }
 
     pub(crate) fn add_position(&mut self, position: (PaymentId, Digest, u16)) {
@@ -258,7 +269,8 @@ pub(crate) struct Certify {
     pub(crate) flush_at: Option<u64>,
     /// How long a quorum takes to answer a batch of ours, smoothed.
     pub(crate) answer_us: u64,
-    /// The voter whose answer last completed a certificate of ours. `None` once a voter was late or has refused a payment.
+    /// The voter whose answer last completed a certificate of ours. `None` once a voter was late or
+    /// has refused a payment.
     pub(crate) fastest: Option<ReplicaIndex>,
     /// Payers whose next payment is certified and was not funded here when last looked at.
     pub(crate) unfunded: BTreeSet<Address>,
@@ -272,7 +284,8 @@ pub(crate) struct Certify {
     pub(crate) contested: BTreeSet<Slot>,
     /// Payments of such slots that are known from outside batches, at most two a slot.
     pub(crate) rivals: BTreeMap<Slot, Vec<SignedPayment>>,
-    /// Contested slots that own reports for the next cut list: no votes and nothing applied there until then.
+    /// Contested slots that own reports for the next cut list: no votes and nothing applied there
+    /// until then.
     pub(crate) frozen: BTreeSet<Slot>,
     /// Payers with locks that have got no certificate in time.
     pub(crate) locks: locks::Locks,
@@ -288,20 +301,27 @@ impl Certify {
         }
     }
 
-    /// Whether others have applied payments of a batch that are neither certified nor applied here, or a lock in it waits for its certificate.
+    /// Whether others have applied payments of a batch that are neither certified nor applied here,
+    /// or a lock in it waits for its certificate.
     pub(crate) fn lacks(&self, reader: &dyn Reader, digest: &Digest) -> bool {
-        let Some(state) = self.batches.get(digest) else { return !stored::has_batch(reader, digest) };
-        state.applied.values().any(|record| state.lacks(&record.bits)) || !state.locked.is_subset(&state.certified)
+        let Some(state) = self.batches.get(digest) else {
+            return !stored::has_batch(reader, digest);
+        };
+        state.applied.values().any(|record| state.lacks(&record.bits))
+            || !state.locked.is_subset(&state.certified)
     }
 
     /// A batch in the window and an index where `id` is certified.
     pub(crate) fn certified_position(&self, slot: &Slot, id: &PaymentId) -> Option<Position> {
         let entry = self.slots.get(slot)?;
-        let newest =
-            entry.certified_at.filter(|(digest, _)| entry.certified == Some(*id) && self.batches.contains_key(digest));
+        let newest = entry.certified_at.filter(|(digest, _)| {
+            entry.certified == Some(*id) && self.batches.contains_key(digest)
+        });
         newest.or_else(|| {
             entry.positions.iter().find_map(|(other, digest, index)| {
-                let is_certified = |state: &BatchState| state.place == Place::Window && state.certified.get(*index);
+                let is_certified = |state: &BatchState| {
+                    state.place == Place::Window && state.certified.get(*index)
+                };
                 let here = other == id && self.batches.get(digest).is_some_and(is_certified);
                 here.then_some((*digest, *index))
             })
@@ -312,12 +332,14 @@ impl Certify {
     pub(crate) fn is_final(&self, slot: &Slot, id: &PaymentId) -> bool {
         self.slots.get(slot).is_some_and(|entry| {
             entry.positions.iter().any(|(other, digest, index)| {
-                other == id && self.batches.get(digest).is_some_and(|state| state.finals.get(*index))
+                other == id
+                    && self.batches.get(digest).is_some_and(|state| state.finals.get(*index))
             })
         })
     }
 
-    /// Notes that the slot's payment `id` is applied here, in every batch that names the slot. There is more to sign for those.
+    /// Notes that the slot's payment `id` is applied here, in every batch that names the slot.
+    /// There is more to sign for those.
     pub(crate) fn mark_applied(&mut self, slot: &Slot, id: PaymentId) {
         let entry = self.slots.entry(*slot).or_default();
         entry.applied = Some(id);
@@ -332,20 +354,28 @@ impl Certify {
         }
     }
 
-    /// The bits that the next report lists: every applied payment that no cut holds, whichever cut its batch first appeared in.
+    /// The bits that the next report lists: every applied payment that no cut holds, whichever cut
+    /// its batch first appeared in.
     pub(crate) fn unjoined_bits(&self) -> Vec<BatchBits> {
-        let is_left_out = |header: &Digest| planted(Bug::ForgetLateBits) && self.listed.contains(header);
+        let is_left_out =
+            |header: &Digest| planted(Bug::ForgetLateBits) && self.listed.contains(header);
         let live = self.batches.iter().filter(|(header, _)| !is_left_out(header));
         let entries = live.map(|(header, state)| {
             let (gateway, number) = (state.batch.header.gateway, state.batch.header.number);
-            BatchBits { gateway, number, header: *header, bits: state.applied_bits().without(&state.passed) }
+            BatchBits {
+                gateway,
+                number,
+                header: *header,
+                bits: state.applied_bits().without(&state.passed),
+            }
         });
         let mut entries: Vec<BatchBits> = entries.filter(|entry| !entry.bits.is_empty()).collect();
         entries.sort_by_key(BatchBits::key);
         entries
     }
 
-    /// The bug [`Bug::UnionByCounts`]: all bits certified here of every batch up to the highest number named.
+    /// The bug [`Bug::UnionByCounts`]: all bits certified here of every batch up to the highest
+    /// number named.
     pub(crate) fn bits_up_to_counts(&self, bits: &[BatchBits]) -> Vec<BatchBits> {
         let mut top: BTreeMap<ReplicaIndex, BatchNumber> = BTreeMap::new();
         for entry in bits {
@@ -355,9 +385,15 @@ impl Certify {
         let mut out = Vec::new();
         for ((gateway, number), header) in &self.numbers {
             let Some(state) = self.batches.get(header) else { continue };
-            if top.get(gateway).is_some_and(|highest| number <= highest) && !state.certified.is_empty() {
-                let entry =
-                    BatchBits { gateway: *gateway, number: *number, header: *header, bits: state.certified.clone() };
+            if top.get(gateway).is_some_and(|highest| number <= highest)
+                && !state.certified.is_empty()
+            {
+                let entry = BatchBits {
+                    gateway: *gateway,
+                    number: *number,
+                    header: *header,
+                    bits: state.certified.clone(),
+                };
                 out.push(entry);
             }
         }

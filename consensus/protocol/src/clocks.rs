@@ -1,11 +1,13 @@
 //! A replica's Lamport clock and hybrid clock, and which stamps may move them (protocol.md 5.5).
 //!
-//! There is one way in, [`Clocks::merge`], and it takes only a [`Checked`] stamp. So no message and no stored record can move a clock further
-//! ahead than the other replicas accept.
+//! There is one way in, [`Clocks::merge`], and it takes only a [`Checked`] stamp. So no message and
+//! no stored record can move a clock further ahead than the other replicas accept.
 //!
-//! Every limit is a fixed distance from the wall clock. The shard's own time counts only where it is ahead of that already, because the wall
-//! clocks of a quorum were wrong. It must not go back then, and calls need it to go on. So it advances at half speed, one step with each cut,
-//! and a liar can raise that to three quarters at most. Any other stamp may exceed it by [`STEP_US`]. The wall clock therefore catches up.
+//! Every limit is a fixed distance from the wall clock. The shard's own time counts only where it
+//! is ahead of that already, because the wall clocks of a quorum were wrong. It must not go back
+//! then, and calls need it to go on. So it advances at half speed, one step with each cut, and a
+//! liar can raise that to three quarters at most. Any other stamp may exceed it by [`STEP_US`]. The
+//! wall clock therefore catches up.
 
 use crate::planted::{Bug, planted};
 use smt_types::clock::MAX_DRIFT_US;
@@ -14,7 +16,8 @@ use smt_types::header::CertifiedHeader;
 use smt_types::message::NodeId;
 use smt_types::{DenseTime, HybridClock, Lamport};
 
-/// How far a stamp may exceed what a quorum has signed, whatever the wall clock says, in microseconds. Honest stamps need about one each.
+/// How far a stamp may exceed what a quorum has signed, whatever the wall clock says, in
+/// microseconds. Honest stamps need about one each.
 const STEP_US: u64 = 4_000;
 
 /// The two clock values on a record.
@@ -43,7 +46,8 @@ impl Stamp {
         self.lamport > other.lamport && self.dense > other.dense
     }
 
-    /// What limits apply to. A Lamport clock ticks less than once a microsecond, so the limit of the time serves for it too.
+    /// What limits apply to. A Lamport clock ticks less than once a microsecond, so the limit of
+    /// the time serves for it too.
     fn height(self) -> u64 {
         self.lamport.0.max(self.dense.time_us)
     }
@@ -58,11 +62,14 @@ pub(crate) struct Checked(Stamp);
 pub(crate) enum Limit {
     /// To vote for a batch or an entry.
     Vote,
-    /// To merge another replica's stamp, or adopt that of another shard: half as far, so that the others still vote for what this replica stamps next.
+    /// To merge another replica's stamp, or adopt that of another shard: half as far, so that the
+    /// others still vote for what this replica stamps next.
     Merge,
-    /// To merge what this replica has signed or accepted itself. Beyond that, its wall clock was wrong at the time.
+    /// To merge what this replica has signed or accepted itself. Beyond that, its wall clock was
+    /// wrong at the time.
     Own,
-    /// To join a report with these causes. An honest report carries their stamp, one of the past, or one that it could adopt from another shard.
+    /// To join a report with these causes. An honest report carries their stamp, one of the past,
+    /// or one that it could adopt from another shard.
     Report(Stamp),
     /// To prepare a value with these causes.
     Value(Stamp),
@@ -75,7 +82,8 @@ pub(crate) struct Clocks {
     hybrid: HybridClock,
     /// The highest stamp known that a quorum of this shard has signed for a cut.
     agreed_us: u64,
-    /// The time in the stamp of the newest executed cut, and when this replica executed it or started, in microseconds.
+    /// The time in the stamp of the newest executed cut, and when this replica executed it or
+    /// started, in microseconds.
     cut_us: u64,
     executed_at: u64,
     epoch_us: u64,
@@ -105,8 +113,8 @@ impl Clocks {
         self.cut_us
     }
 
-    /// The time of the newest cut, plus so many quarters of the time that has passed since. At most one epoch counts, so that replicas agree
-    /// soon after a start.
+    /// The time of the newest cut, plus so many quarters of the time that has passed since. At most
+    /// one epoch counts, so that replicas agree soon after a start.
     fn paced_us(&self, now: u64, quarters: u64) -> u64 {
         let passed_us = now.saturating_sub(self.executed_at).min(self.epoch_us);
         self.cut_us.saturating_add((passed_us / 4).saturating_mul(quarters))
@@ -140,9 +148,12 @@ impl Clocks {
             Limit::Merge => (MAX_DRIFT_US / 2, 0, step / 2),
             Limit::Own => (3 * MAX_DRIFT_US, 0, step),
             Limit::Report(causes) => (MAX_DRIFT_US / 2, causes.height(), step / 2),
-            Limit::Value(causes) => (MAX_DRIFT_US, causes.height().max(self.paced_us(now, 3)), step),
+            Limit::Value(causes) => {
+                (MAX_DRIFT_US, causes.height().max(self.paced_us(now, 3)), step)
+            }
         };
-        let latest = now.saturating_add(drift_us).max(self.agreed_us.max(causes_us).saturating_add(step_us));
+        let latest =
+            now.saturating_add(drift_us).max(self.agreed_us.max(causes_us).saturating_add(step_us));
         (stamp.height() <= latest).then_some(Checked(stamp))
     }
 
@@ -158,7 +169,8 @@ impl Clocks {
         self.hybrid.resume(&stamp.dense);
     }
 
-    /// A cut is decided. Its quorum has checked the stamp, so what the cut needs is accepted here even if this wall clock is behind.
+    /// A cut is decided. Its quorum has checked the stamp, so what the cut needs is accepted here
+    /// even if this wall clock is behind.
     pub(crate) fn see_decision(&mut self, decision: &Decision) -> Checked {
         let stamp = Stamp::new(decision.value.lamport, decision.value.dense);
         self.agreed_us = self.agreed_us.max(stamp.height());
@@ -187,7 +199,11 @@ mod tests {
     const DAY_US: u64 = 86_400_000_000;
 
     fn clocks(cut_us: u64) -> Clocks {
-        Clocks::new(NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(1) }, cut_us, 1_000_000)
+        Clocks::new(
+            NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(1) },
+            cut_us,
+            1_000_000,
+        )
     }
 
     fn at(time_us: u64) -> Stamp {
@@ -207,9 +223,15 @@ mod tests {
             (Limit::Value(at(NOW + DAY_US)), DAY_US + STEP_US),
         ] {
             let passes = |stamp| clocks(NOW - 1_000_000).check(NOW, limit, stamp).is_some();
-            for (height, expected) in [(NOW + ahead_us, true), (NOW + ahead_us + 1, false), (u64::MAX, false)] {
+            for (height, expected) in
+                [(NOW + ahead_us, true), (NOW + ahead_us + 1, false), (u64::MAX, false)]
+            {
                 assert_eq!(passes(at(height)), expected, "{limit:?}: time {height}");
-                assert_eq!(passes(Stamp { lamport: Lamport(height), ..none }), expected, "{limit:?}: L {height}");
+                assert_eq!(
+                    passes(Stamp { lamport: Lamport(height), ..none }),
+                    expected,
+                    "{limit:?}: L {height}"
+                );
             }
         }
     }
@@ -217,10 +239,18 @@ mod tests {
     #[test]
     fn a_time_that_is_ahead_advances_more_slowly_than_the_wall_clock() {
         let clocks = Clocks { executed_at: NOW, ..clocks(NOW + DAY_US) };
-        for (passed_us, least_us, most_us) in [(0, 0, 0), (400_000, 200_000, 300_000), (DAY_US / 2, 500_000, 750_000)] {
+        for (passed_us, least_us, most_us) in
+            [(0, 0, 0), (400_000, 200_000, 300_000), (DAY_US / 2, 500_000, 750_000)]
+        {
             assert_eq!(clocks.least_next_cut(NOW + passed_us), Stamp::at(NOW + DAY_US + least_us));
             let passes = |step_us| {
-                clocks.check(NOW + passed_us, Limit::Value(Stamp::default()), at(NOW + DAY_US + step_us)).is_some()
+                clocks
+                    .check(
+                        NOW + passed_us,
+                        Limit::Value(Stamp::default()),
+                        at(NOW + DAY_US + step_us),
+                    )
+                    .is_some()
             };
             assert!(passes(most_us + STEP_US) && !passes(most_us + STEP_US + 1), "{passed_us}");
         }

@@ -34,7 +34,9 @@ impl Network {
     /// The committee of a shard; `None` for an address of another level.
     #[must_use]
     pub fn committee(&self, shard: ShardAddress) -> Option<&Arc<Committee>> {
-        (shard.level() == self.level).then(|| self.committees.get(usize::try_from(shard.index()).ok()?)).flatten()
+        (shard.level() == self.level)
+            .then(|| self.committees.get(usize::try_from(shard.index()).ok()?))
+            .flatten()
     }
 
     /// The seats of a shard.
@@ -74,7 +76,8 @@ pub struct Params {
     pub view_timeout_us: u64,
     /// Most payments in a batch.
     pub batch_max: u16,
-    /// Longest time that a batch or an entry waits for the answers to a small one before it. It waits longer behind several, or a large one.
+    /// Longest time that a batch or an entry waits for the answers to a small one before it. It
+    /// waits longer behind several, or a large one.
     pub answer_wait_us: u64,
     /// Most batches in a replica's window. Each gateway has an equal share of them.
     pub window_batches: usize,
@@ -82,7 +85,8 @@ pub struct Params {
     pub window_payments: usize,
     /// How long a batch stays in the window although cuts have not passed all its slots.
     pub keep_open_us: u64,
-    /// The credits that one cut consumes at most, but for the rest of a parcel from each source. See [`Routes::share`].
+    /// The credits that one cut consumes at most, but for the rest of a parcel from each source.
+    /// See [`Routes::share`].
     pub cut_credits: u64,
     /// Most payments in the gateway's queue.
     pub hold_max: usize,
@@ -100,9 +104,11 @@ pub struct Params {
     pub ask_us: u64,
     /// Bytes of log entries after which an answer ends.
     pub answer_bytes: usize,
-    /// Bytes of log entries that have not run, from which on a replica takes only those that a cut needs.
+    /// Bytes of log entries that have not run, from which on a replica takes only those that a cut
+    /// needs.
     pub backlog_bytes: usize,
-    /// Whether the index lists the payments of each account. The protocol never reads these rows, so replicas may differ in this.
+    /// Whether the index lists the payments of each account. The protocol never reads these rows,
+    /// so replicas may differ in this.
     pub account_histories: bool,
 }
 

@@ -1,5 +1,5 @@
-//! What all parts of a replica share: who it is ([`Identity`]), whether it may vote ([`RightToVote`]), its [`Timers`], and what a step
-//! reads and brings about ([`Cx`]).
+//! What all parts of a replica share: who it is ([`Identity`]), whether it may vote
+//! ([`RightToVote`]), its [`Timers`], and what a step reads and brings about ([`Cx`]).
 
 use crate::clocks::Clocks;
 use crate::config::{Network, Params};
@@ -11,7 +11,9 @@ use crate::timeouts::{RoundTrip, RoundTrips, Wait};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::Report;
-use smt_types::{BatchNumber, Bounded, Committee, Digest, Epoch, ReplicaIndex, Signer, Slot, Succession, View};
+use smt_types::{
+    BatchNumber, Bounded, Committee, Digest, Epoch, ReplicaIndex, Signer, Slot, Succession, View,
+};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -43,7 +45,11 @@ impl Identity {
 
     /// The request for this replica's records. Only members of the same committee answer it.
     pub(crate) fn ask_records(&self) -> Ask {
-        if self.committee.since() == Epoch(0) { Ask::Records } else { Ask::RecordsIn(self.committee.digest()) }
+        if self.committee.since() == Epoch(0) {
+            Ask::Records
+        } else {
+            Ask::RecordsIn(self.committee.digest())
+        }
     }
 
     /// The request for the hand-overs of this committee and later ones.
@@ -51,14 +57,19 @@ impl Identity {
         Ask::HandOvers(Bounded::truncated(vec![(self.node.shard, self.committee.since())]))
     }
 
-    /// The row in [`Column::Retired`] of this replica's key. A later key of the seat is not bound by it.
+    /// The row in [`Column::Retired`] of this replica's key. A later key of the seat is not bound
+    /// by it.
     pub(crate) fn retired_row(&self) -> Vec<u8> {
         let key = self.signer.key();
-        if self.succession.at(Epoch(0)).seats(self.seat.replica, &key) { Vec::new() } else { key.as_bytes().to_vec() }
+        if self.succession.at(Epoch(0)).seats(self.seat.replica, &key) {
+            Vec::new()
+        } else {
+            key.as_bytes().to_vec()
+        }
     }
 
-    /// Whether the gateway and one voter are a quorum. Then a voter has the certificate of what it accepts, two messages before the gateway
-    /// could send it.
+    /// Whether the gateway and one voter are a quorum. Then a voter has the certificate of what it
+    /// accepts, two messages before the gateway could send it.
     pub(crate) fn is_pair_enough(&self) -> bool {
         self.committee.quorum() <= 2
     }
@@ -73,7 +84,8 @@ impl Identity {
         self.share_of(self.params.window_batches.min(Report::batches_max(self.committee.quorum())))
     }
 
-    /// A wait of 75 % to 125 % of `base`: the same in every run, different for each replica and subject.
+    /// A wait of 75 % to 125 % of `base`: the same in every run, different for each replica and
+    /// subject.
     pub(crate) fn jitter(&self, subject: &Digest, base: u64) -> u64 {
         let byte = subject.0.get(usize::from(self.node.replica.0) % 32).copied().unwrap_or(0);
         let share = u64::from(byte ^ self.node.replica.0.wrapping_mul(0x9d));
@@ -102,7 +114,8 @@ pub(crate) struct RightToVote {
     pub(crate) is_replaced: bool,
     /// Its seat gets new keys and has no say in that: nothing is signed.
     pub(crate) is_left_out: bool,
-    /// Its committee closes, and it has reported for that cut or executed it: it signs for the cut, and nothing new for payments or the log.
+    /// Its committee closes, and it has reported for that cut or executed it: it signs for the cut,
+    /// and nothing new for payments or the log.
     pub(crate) is_closing: bool,
 }
 
@@ -168,7 +181,8 @@ pub(crate) enum Timer {
 const SLACK_US: u64 = 20_000;
 
 impl Timer {
-    /// Each batch arms some timers at each replica. With slack they run with the next message, and wake nobody.
+    /// Each batch arms some timers at each replica. With slack they run with the next message, and
+    /// wake nobody.
     fn has_slack(self) -> bool {
         matches!(self, Timer::Batch(_) | Timer::Waits | Timer::Locks(_))
     }
@@ -192,7 +206,11 @@ impl Timers {
     /// When the next step is needed at the latest.
     pub(crate) fn next_at(&self) -> Option<u64> {
         let latest = self.armed.first()?.0.saturating_add(SLACK_US);
-        let strict = self.armed.iter().take_while(|(at, _)| *at < latest).find(|(_, timer)| !timer.has_slack());
+        let strict = self
+            .armed
+            .iter()
+            .take_while(|(at, _)| *at < latest)
+            .find(|(_, timer)| !timer.has_slack());
         Some(strict.map_or(latest, |(at, _)| *at))
     }
 
@@ -267,10 +285,12 @@ impl Cx<'_> {
         stored::number(self.reader, self.id.committee.since(), gateway, number)
     }
 
-    /// Whether the row of a number may have been deleted. Such a number counts as answered (rule one-vote).
+    /// Whether the row of a number may have been deleted. Such a number counts as answered (rule
+    /// one-vote).
     pub(crate) fn is_number_deleted(&self, gateway: ReplicaIndex, number: BatchNumber) -> bool {
         // In this order: another thread deletes the row and raises the watermark, in one write.
-        let is_below = || stored::watermark(self.reader, self.id.committee.since(), gateway) >= Some(number);
+        let is_below =
+            || stored::watermark(self.reader, self.id.committee.since(), gateway) >= Some(number);
         self.numbered(gateway, number).is_none() && is_below()
     }
 
@@ -304,7 +324,8 @@ impl Cx<'_> {
         self.timers.armed.remove(&(due, timer));
     }
 
-    /// Moves a timer that is armed at most once, for `due`, to `wait` microseconds from now. `None` removes it.
+    /// Moves a timer that is armed at most once, for `due`, to `wait` microseconds from now. `None`
+    /// removes it.
     pub(crate) fn rearm(&mut self, due: &mut Option<u64>, wait: Option<u64>, timer: Timer) {
         if let Some(old) = std::mem::replace(due, wait.map(|wait| self.now.saturating_add(wait))) {
             self.disarm(old, timer);
@@ -312,8 +333,8 @@ impl Cx<'_> {
         self.timers.armed.extend(due.map(|due| (due, timer)));
     }
 
-    /// Has the next round of requests at most `wait` microseconds from now. Rounds come by themselves too: a missing call costs time, and
-    /// nothing else.
+    /// Has the next round of requests at most `wait` microseconds from now. Rounds come by
+    /// themselves too: a missing call costs time, and nothing else.
     pub(crate) fn ask_within(&mut self, wait: u64) {
         let at = self.now.saturating_add(wait);
         if at < self.timers.ask_at {
@@ -327,11 +348,15 @@ impl Cx<'_> {
         self.ask_within(self.id.params.ask_us / 4);
     }
 
-    // --- the right to vote ----------------------------------------------------------------------------------------
+    // --- the right to
+    // vote ----------------------------------------------------------------------------------------
 
     pub(crate) fn is_voting(&self) -> bool {
         let right = &self.right;
-        right.voting == Voting::Yes && right.clock.allows_signing() && !right.is_replaced && !right.is_left_out
+        right.voting == Voting::Yes
+            && right.clock.allows_signing()
+            && !right.is_replaced
+            && !right.is_left_out
     }
 
     /// Why clients should go to another replica rather than wait for this one.
@@ -358,7 +383,8 @@ impl Cx<'_> {
     /// Peers hold a record signed by this replica that its store lacks.
     pub(crate) fn lost_record(&mut self, what: &str) {
         self.stop_voting(format!(
-            "peers hold {what} signed by this replica that its store lacks: the store was lost, restored from a copy, or the key runs twice"
+            "peers hold {what} signed by this replica that its store lacks: the store was lost, \
+             restored from a copy, or the key runs twice"
         ));
     }
 
@@ -373,15 +399,19 @@ impl Cx<'_> {
         self.event(Event::NotVoting(reason));
     }
 
-    // --- misbehaviour ---------------------------------------------------------------------------------------------
+    // ---
+    // misbehaviour ---------------------------------------------------------------------------------------------
 
     /// Reads which members of this committee there is evidence against.
     pub(crate) fn restore_misbehaviour(&mut self) {
-        let evidence = stored::evidence(self.reader).into_iter().filter(|(known, _)| known.is_of(&self.id.committee));
+        let evidence = stored::evidence(self.reader)
+            .into_iter()
+            .filter(|(known, _)| known.is_of(&self.id.committee));
         *self.misbehaviour = evidence.map(|(known, replica)| (replica, known.kind())).collect();
     }
 
-    /// Stores evidence against a replica and tells the others. Once for each kind: a replica that misbehaves must not fill the store.
+    /// Stores evidence against a replica and tells the others. Once for each kind: a replica that
+    /// misbehaves must not fill the store.
     pub(crate) fn record_misbehaviour(&mut self, evidence: Evidence, replica: ReplicaIndex) {
         if replica == self.id.node.replica
             || !evidence.is_of(&self.id.committee)

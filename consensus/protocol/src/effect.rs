@@ -1,8 +1,9 @@
 //! What goes into a step and what comes out of it.
 //!
-//! **The one rule of the driver**: the writes of a step are done first, in one atomic batch, synced if `sync` says so; only
-//! then may anything in `out` leave. Several steps may share one batch (group commit) if everything they send waits for it.
-//! Only rows of the index may follow later ([`crate::index::is_deferrable`]): nothing that is sent depends on them.
+//! **The one rule of the driver**: the writes of a step are done first, in one atomic batch, synced
+//! if `sync` says so; only then may anything in `out` leave. Several steps may share one batch
+//! (group commit) if everything they send waits for it. Only rows of the index may follow later
+//! ([`crate::index::is_deferrable`]): nothing that is sent depends on them.
 
 use crate::executor::{Job, Results};
 use crate::ports::Write;
@@ -13,8 +14,8 @@ use smt_types::message::{Message, NodeId};
 use smt_types::operation::Outcome;
 use smt_types::payment::FormError;
 use smt_types::{
-    Address, Amount, Digest, Epoch, HandOver, OperationId, PaymentId, Reconfiguration, ReplicaIndex, Seq, ShardAddress,
-    SignedOperation, SignedPayment,
+    Address, Amount, Digest, Epoch, HandOver, OperationId, PaymentId, Reconfiguration,
+    ReplicaIndex, Seq, ShardAddress, SignedOperation, SignedPayment,
 };
 
 /// What a client's request is answered under. Chosen by the driver.
@@ -29,11 +30,13 @@ pub enum Input {
     Message(NodeId, VerifiedMessage),
     /// A client's operation on a shared object; its signature has been checked.
     Operate(Token, Verified<SignedOperation>),
-    /// A client wants to read what was answered to anybody before now. It may once this is answered.
+    /// A client wants to read what was answered to anybody before now. It may once this is
+    /// answered.
     Confirm(Token),
     /// A client waits here for this position of the log, which others may have.
     Await(u64),
-    /// What this replica's operator approves from now on, in place of all before. A restart forgets it.
+    /// What this replica's operator approves from now on, in place of all before. A restart forgets
+    /// it.
     Approve(Vec<Reconfiguration>),
     /// This replica has a new connection to another one.
     Met(NodeId),
@@ -102,7 +105,8 @@ pub enum Reject {
     },
     /// A cut has passed the slot without a payment.
     #[error(
-        "seq {seq} is void: two payments were signed at it, and neither will be applied; sign the payment again at the next seq, {next}"
+        "seq {seq} is void: two payments were signed at it, and neither will be applied; sign the \
+         payment again at the next seq, {next}"
     )]
     Void {
         /// The payment's.
@@ -191,18 +195,23 @@ pub enum Unordered {
     },
     /// It can no longer run, and this replica lacks outcomes of the time in which it could.
     #[error(
-        "the operation cannot run any more, and this node no longer knows whether it has run; ask a node with a longer history"
+        "the operation cannot run any more, and this node no longer knows whether it has run; ask \
+         a node with a longer history"
     )]
     Forgotten,
     /// The log's time has passed its expiry, and it has not run.
     #[error("the operation has expired without running, and will never run")]
     NeverRan,
-    /// It has expired by this replica's clock, but not by the log's time yet. A confirmation moves that time; then ask again.
-    #[error("the operation has expired, and its outcome is not final yet; send the same bytes again")]
+    /// It has expired by this replica's clock, but not by the log's time yet. A confirmation moves
+    /// that time; then ask again.
+    #[error(
+        "the operation has expired, and its outcome is not final yet; send the same bytes again"
+    )]
     Overdue,
     /// It expires more than [`LIFETIME_US`](smt_types::operation::LIFETIME_US) from now.
     #[error(
-        "the operation expires {ahead_s} s from now, and at most ten minutes are allowed; is the caller's clock right?"
+        "the operation expires {ahead_s} s from now, and at most ten minutes are allowed; is the \
+         caller's clock right?"
     )]
     ExpiresTooLate {
         /// Seconds until it expires.
@@ -233,7 +242,10 @@ pub enum Unordered {
     #[error("{}", .0.shortage)]
     Unpaid(crate::ports::Unpaid),
     /// The pool is full, and no share holds more of it than this operation's.
-    #[error("too many operations wait ({held}), above all for this object; send the same bytes again later")]
+    #[error(
+        "too many operations wait ({held}), above all for this object; send the same bytes again \
+         later"
+    )]
     Overloaded {
         /// Operations held.
         held: usize,
@@ -252,7 +264,8 @@ pub enum Event {
         stage: Stage,
         /// Header digest of the batch they came by.
         batch: Digest,
-        /// The epoch: of their cut from `Snapshotted` on, the largest open epoch of their receipts at `Final`.
+        /// The epoch: of their cut from `Snapshotted` on, the largest open epoch of their receipts
+        /// at `Final`.
         epoch: Epoch,
         /// The payments, with their indices in the batch.
         payments: Vec<(PaymentId, u16)>,
@@ -302,7 +315,8 @@ pub enum Event {
     NotVoting(String),
     /// The shard's cuts have stopped: two payments at one slot are certified.
     Forked(String),
-    /// Two headers of this epoch of another shard are certified: more of its replicas are faulty than its committee bears. Told once.
+    /// Two headers of this epoch of another shard are certified: more of its replicas are faulty
+    /// than its committee bears. Told once.
     OtherForked(ShardAddress, Epoch),
 }
 
@@ -382,7 +396,8 @@ pub struct Effects {
     pub sync: bool,
     /// What follows.
     pub out: Vec<Effect>,
-    /// A job for the executor, whose results must come back as [`Input::Ran`]. It may begin before the writes, since nothing leaves with it.
+    /// A job for the executor, whose results must come back as [`Input::Ran`]. It may begin before
+    /// the writes, since nothing leaves with it.
     pub run: Option<Job>,
     /// Why the message of this step has changed nothing. For logs.
     pub ignored: Option<Ignored>,

@@ -1,4 +1,5 @@
-//! The epoch cut: which payments are in, agreed on once per epoch, off the payment path (protocol.md 4).
+//! The epoch cut: which payments are in, agreed on once per epoch, off the payment path
+//! (protocol.md 4).
 //!
 //! | file | holds |
 //! | --- | --- |
@@ -41,12 +42,14 @@ use smt_types::hierarchy::is_ahead;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::{BatchBits, Report};
 use smt_types::{
-    BatchNumber, CutValue, Digest, Epoch, LogPoint, PaymentId, Reconfiguration, ReplicaIndex, SnapshotHeader, View,
+    BatchNumber, CutValue, Digest, Epoch, LogPoint, PaymentId, Reconfiguration, ReplicaIndex,
+    SnapshotHeader, View,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use vote_keeper::VoteKeeper;
 
-/// Own headers without a quorum that are kept and repeated. A shard that far behind has lost its quorum anyway.
+/// Own headers without a quorum that are kept and repeated. A shard that far behind has lost its
+/// quorum anyway.
 const OPEN_HEADERS_MAX: usize = 256;
 
 /// The times of the current view.
@@ -108,7 +111,8 @@ pub(crate) struct EpochState {
     pub(crate) values: BTreeMap<Digest, CutValue>,
     /// A decided value that is not executed yet.
     pub(crate) decision: Option<Decision>,
-    /// What its cut owes the index. There while it is executed; before that, batches or credits are missing here.
+    /// What its cut owes the index. There while it is executed; before that, batches or credits are
+    /// missing here.
     executing: Option<Owed>,
     /// Newest epoch that anybody has claimed to be decided.
     pub(crate) claimed: Epoch,
@@ -130,8 +134,9 @@ pub(crate) struct EpochState {
     pub(crate) approved: Vec<Reconfiguration>,
     /// Epoch and approvals of each member's newest report. Only operators read this.
     pub(crate) reported: BTreeMap<ReplicaIndex, (Epoch, Vec<Reconfiguration>)>,
-    /// When each member last sent a report here, in time for its cut or not. A member repeats its report until the cut is made, so this
-    /// shows who still signs even in a shard without a quorum. It includes this replica.
+    /// When each member last sent a report here, in time for its cut or not. A member repeats its
+    /// report until the cut is made, so this shows who still signs even in a shard without a
+    /// quorum. It includes this replica.
     pub(crate) reported_at: BTreeMap<ReplicaIndex, u64>,
     /// What a cut has announced and does not hold yet.
     pub(crate) announced: Option<Reconfiguration>,
@@ -191,7 +196,9 @@ impl EpochState {
         self.view_timer = ViewTimer::default();
         let mut reports = std::mem::take(&mut self.early);
         // A report that cannot join would spoil a proposal.
-        reports.retain(|_, report| report.base == self.base && self.admits(id, report) && !self.is_closed(id));
+        reports.retain(|_, report| {
+            report.base == self.base && self.admits(id, report) && !self.is_closed(id)
+        });
         self.reports = BTreeMap::new();
         reports.into_values().for_each(|report| self.take_report(report));
         self.proposals.clear();
@@ -208,7 +215,8 @@ impl EpochState {
         self.reported.clear();
         self.reported_at.clear();
         // A fetched state may be later than the closing cut, and have an announcement of its own.
-        self.announced = stored::decision(cx.reader, self.decided).and_then(|decision| decision.value.announced);
+        self.announced =
+            stored::decision(cx.reader, self.decided).and_then(|decision| decision.value.announced);
         self.limit_signing(cx);
     }
 
@@ -222,7 +230,12 @@ impl EpochState {
         Stamp::new(self.header.lamport, self.header.dense)
     }
 
-    pub(crate) fn newest_vote(&self, id: &Identity, replica: ReplicaIndex, phase: Phase) -> Option<CutVote> {
+    pub(crate) fn newest_vote(
+        &self,
+        id: &Identity,
+        replica: ReplicaIndex,
+        phase: Phase,
+    ) -> Option<CutVote> {
         let (view, value, signature) = self.keeper.newest_vote(replica, phase)?;
         let (committee, epoch) = (id.committee.digest(), self.current());
         Some(CutVote { committee, epoch, view, phase, value, replica, signature })
@@ -232,8 +245,8 @@ impl EpochState {
         self.early.get(&replica).or_else(|| self.reports.get(&replica)).cloned()
     }
 
-    /// Whether a record of `epoch` matters now. If not, its sender gets the decision that it lacks, or this replica asks for those that it lacks
-    /// itself.
+    /// Whether a record of `epoch` matters now. If not, its sender gets the decision that it lacks,
+    /// or this replica asks for those that it lacks itself.
     fn is_current(&mut self, cx: &mut Cx<'_>, from: NodeId, epoch: Epoch) -> bool {
         if epoch < self.current() {
             cx.ignore(Ignored::Decided);
@@ -247,7 +260,8 @@ impl EpochState {
         epoch == self.current() && !self.is_closed(cx.id)
     }
 
-    /// Somebody claims that cuts up to `decided` are decided. An unproven claim costs a request and decides nothing.
+    /// Somebody claims that cuts up to `decided` are decided. An unproven claim costs a request and
+    /// decides nothing.
     pub(crate) fn fell_behind(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         if decided > self.claimed {
             self.claimed = decided;
@@ -259,8 +273,8 @@ impl EpochState {
         self.proposer(id, view) == id.node.replica
     }
 
-    /// What decides the cut now: the decided value, or the one proposed in this view with its reports. Before that all reports, for the
-    /// proposer.
+    /// What decides the cut now: the decided value, or the one proposed in this view with its
+    /// reports. Before that all reports, for the proposer.
     fn under_way(&self, id: &Identity) -> (Option<&CutValue>, Vec<&Report>) {
         let view = self.keeper.view();
         if let Some(decision) = &self.decision {
@@ -273,9 +287,13 @@ impl EpochState {
         }
     }
 
-    /// The proposer of the value under way. It holds all that the value names, so it is asked first, whoever has reported that.
+    /// The proposer of the value under way. It holds all that the value names, so it is asked
+    /// first, whoever has reported that.
     pub(crate) fn holder(&self) -> Option<ReplicaIndex> {
-        self.proposals.get(&self.keeper.view()).filter(|_| self.decision.is_none()).map(|proposal| proposal.replica)
+        self.proposals
+            .get(&self.keeper.view())
+            .filter(|_| self.decision.is_none())
+            .map(|proposal| proposal.replica)
     }
 
     /// Whether the cut under way may wait for entries of the log.
@@ -287,21 +305,26 @@ impl EpochState {
     pub(crate) fn named_entries(&self, cx: &Cx<'_>) -> impl Iterator<Item = LogPoint> + use<> {
         let (value, reports) = self.under_way(cx.id);
         let value = value.map(|value| value.log.end);
-        let all: Vec<LogPoint> = value.into_iter().chain(reports.iter().map(|report| report.log)).collect();
+        let all: Vec<LogPoint> =
+            value.into_iter().chain(reports.iter().map(|report| report.log)).collect();
         all.into_iter()
     }
 
     /// What the cut under way needs of the log.
     pub(crate) fn wanted_entries(&self, cx: &Cx<'_>) -> Wanted {
         let last = self.named_entries(cx).map(|point| point.position).max().unwrap_or(0);
-        let has_tried_all = usize::try_from(self.keeper.view().0).is_ok_and(|view| view >= cx.id.committee.size());
+        let has_tried_all =
+            usize::try_from(self.keeper.view().0).is_ok_and(|view| view >= cx.id.committee.size());
         Wanted { last, at_any_time: has_tried_all && cx.id.is_pair_enough() }
     }
 
     /// Whether the cut under way names a batch, by its [key](BatchBits::key).
     pub(crate) fn need_for(&self, id: &Identity, key: (ReplicaIndex, BatchNumber, Digest)) -> Need {
         let (value, reports) = self.under_way(id);
-        let mut lists = value.map(|value| &*value.bits).into_iter().chain(reports.iter().map(|report| &*report.bits));
+        let mut lists = value
+            .map(|value| &*value.bits)
+            .into_iter()
+            .chain(reports.iter().map(|report| &*report.bits));
         match lists.any(|bits| bits.binary_search_by_key(&key, BatchBits::key).is_ok()) {
             true if self.decision.is_some() => Need::Decided,
             true => Need::Claimed,
@@ -309,14 +332,15 @@ impl EpochState {
         }
     }
 
-    /// Credits that the cut under way names: those of its value, or before there is one, those that the proposer finds in reports.
+    /// Credits that the cut under way names: those of its value, or before there is one, those that
+    /// the proposer finds in reports.
     pub(crate) fn named_sources(&self, cx: &Cx<'_>) -> Vec<Named> {
         let (value, reports) = self.under_way(cx.id);
         let proposal = self.proposals.get(&self.keeper.view());
         let mut named = Vec::new();
         for point in value.iter().flat_map(|value| value.consumed.iter()) {
-            let is_vouched =
-                self.decision.is_some() || proposal.is_some_and(|proposal| self.vouches(cx.id, proposal, point));
+            let is_vouched = self.decision.is_some()
+                || proposal.is_some_and(|proposal| self.vouches(cx.id, proposal, point));
             named.push(Named { point: *point, by: None, is_vouched });
         }
         for report in reports.iter().filter(|_| value.is_none()) {
@@ -330,12 +354,16 @@ impl EpochState {
         named
     }
 
-    /// What this replica lacks to go on with the cut: decisions, batches as far as they are certified elsewhere, and signatures for its own
-    /// headers.
+    /// What this replica lacks to go on with the cut: decisions, batches as far as they are
+    /// certified elsewhere, and signatures for its own headers.
     pub(crate) fn missing(&self, cx: &Cx<'_>, certify: &Certify, missing: &mut Vec<Missing>) {
         let (value, reports) = self.under_way(cx.id);
         if let Some(decision) = &self.decision {
-            let lacking = decision.value.bits.iter().filter(|entry| !certify.batches.contains_key(&entry.header));
+            let lacking = decision
+                .value
+                .bits
+                .iter()
+                .filter(|entry| !certify.batches.contains_key(&entry.header));
             missing.extend(lacking.map(|entry| (Ask::Batch(entry.header), None)));
         } else {
             if self.claimed > self.decided && !self.is_closed(cx.id) {
@@ -344,7 +372,8 @@ impl EpochState {
             let proposed = value.into_iter().map(|value| (&*value.bits, None));
             let reported = reports.iter().map(|report| (&*report.bits, Some(report.replica)));
             for (bits, by) in reported.chain(proposed) {
-                let lacking: Vec<&BatchBits> = bits.iter().filter(|entry| !certify.holds_entry(entry)).collect();
+                let lacking: Vec<&BatchBits> =
+                    bits.iter().filter(|entry| !certify.holds_entry(entry)).collect();
                 // Old payments are not requested, because others may have forgotten them.
                 if !lacking.iter().any(|entry| certify.is_stale(cx, entry)) {
                     missing.extend(lacking.iter().map(|entry| (Ask::Batch(entry.header), by)));
@@ -352,7 +381,8 @@ impl EpochState {
             }
         }
         let open = self.open_headers.first_key_value();
-        let open = open.filter(|(_, open)| cx.now >= open.since.saturating_add(cx.wait_us(Wait::Signatures)));
+        let open = open
+            .filter(|(_, open)| cx.now >= open.since.saturating_add(cx.wait_us(Wait::Signatures)));
         missing.extend(open.map(|(epoch, _)| (Ask::Headers(*epoch), None)));
         if self.is_closed(cx.id) {
             missing.push((cx.id.ask_hand_overs(), None));
@@ -380,7 +410,8 @@ impl EpochState {
         cx.stop_voting(reason.to_owned());
     }
 
-    /// After a start: reads the newest cut, own headers without quorum, and what this replica has signed for the open epoch.
+    /// After a start: reads the newest cut, own headers without quorum, and what this replica has
+    /// signed for the open epoch.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>, certify: &mut Certify) {
         let me = cx.me().replica;
         let decided = cx.ledger.epoch();
@@ -392,7 +423,8 @@ impl EpochState {
             self.base = decision.value.digest();
             cx.clocks.execute(cx.now, &decision);
             self.header = stored.header.clone();
-            // After a closing cut, the announcement before it holds until the next committee takes over.
+            // After a closing cut, the announcement before it holds until the next committee takes
+            // over.
             let is_closing = self.header.is_closing() && self.header.is_of(&cx.id.committee);
             let announcing = if is_closing {
                 stored::decision(cx.reader, Epoch(decided.0.saturating_sub(1)))
@@ -401,8 +433,11 @@ impl EpochState {
             };
             self.announced = announcing.and_then(|decision| decision.value.announced);
         }
-        // Records of a later committee are ignored, so they do not show that this replica is behind.
-        self.claimed = stored::hand_overs(cx.reader, cx.me().shard).pop().map_or(Epoch(0), |last| last.header.epoch);
+        // Records of a later committee are ignored, so they do not show that this replica is
+        // behind.
+        self.claimed = stored::hand_overs(cx.reader, cx.me().shard)
+            .pop()
+            .map_or(Epoch(0), |last| last.header.epoch);
         // The last crash may have taken certificates of any of these.
         let oldest = decided.0.saturating_sub(OPEN_HEADERS_MAX as u64).saturating_add(1).max(1);
         for epoch in (oldest..=decided.0).map(Epoch) {
@@ -418,14 +453,19 @@ impl EpochState {
         }
         self.limit_signing(cx);
         certify.open_epoch = self.open_epoch(me);
-        let (changes, votes) = (stored::view_changes(cx.reader, current), stored::cut_votes(cx.reader, current));
+        let (changes, votes) =
+            (stored::view_changes(cx.reader, current), stored::cut_votes(cx.reader, current));
         let prepared = stored::prepared(cx.reader, current).map(|(value, certificate)| {
             self.values.insert(certificate.value, value);
             certificate
         });
         self.keeper.restore(changes, votes, prepared);
         if let Some(proposal) = stored::proposal(cx.reader) {
-            cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(proposal.value.lamport, proposal.value.dense));
+            cx.clocks.merge_within(
+                cx.now,
+                Limit::Own,
+                Stamp::new(proposal.value.lamport, proposal.value.dense),
+            );
             if proposal.epoch == current {
                 self.values.insert(proposal.value.digest(), proposal.value.clone());
                 self.proposals.insert(proposal.view, proposal);
@@ -442,17 +482,20 @@ impl EpochState {
 pub(crate) struct Wanted {
     /// The last position among them.
     pub(crate) last: u64,
-    /// Whether they are taken however far ahead their stamps are. A triad's sequencer reports entries that may be final at a replica that is
-    /// down, and its clock may have been wrong when it made them. If no proposer has managed a cut without that report, they have to count.
+    /// Whether they are taken however far ahead their stamps are. A triad's sequencer reports
+    /// entries that may be final at a replica that is down, and its clock may have been wrong when
+    /// it made them. If no proposer has managed a cut without that report, they have to count.
     pub(crate) at_any_time: bool,
 }
 
 /// The longest epoch of a shard whose time is ahead, microseconds.
 const AHEAD_EPOCH_US: u64 = 1_000_000;
 
-/// Epochs start together: at multiples of their length on the wall clock. The clock only paces them; their numbers are consecutive.
+/// Epochs start together: at multiples of their length on the wall clock. The clock only paces
+/// them; their numbers are consecutive.
 pub(crate) fn schedule(cx: &mut Cx<'_>) {
-    // While the shard's time is ahead, only cuts advance it, and the budget holds no more than a second.
+    // While the shard's time is ahead, only cuts advance it, and the budget holds no more than a
+    // second.
     let longest = if is_ahead(cx.clocks.cut_us(), cx.now) { AHEAD_EPOCH_US } else { u64::MAX };
     let length = cx.id.params.epoch_us.clamp(1, longest);
     let next = cx.now.checked_div(length).unwrap_or(0).saturating_add(1).saturating_mul(length);

@@ -1,7 +1,9 @@
 //! Fetches missing data from peers (protocol.md 5.4).
 //!
-//! Each round computes from the state what is missing ([`Parts::missing`](crate::parts::Parts::missing)), so nothing is forgotten, and nothing
-//! that has arrived is requested again. Responses are ordinary messages, and are verified like any other.
+//! Each round computes from the state what is missing
+//! ([`Parts::missing`](crate::parts::Parts::missing)), so nothing is forgotten, and nothing that
+//! has arrived is requested again. Responses are ordinary messages, and are verified like any
+//! other.
 
 use crate::context::{Cx, Identity};
 use crate::planted::{Bug, planted};
@@ -15,13 +17,15 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Requests to one replica in one round: an answer may be a whole batch.
 const ASKED_OF_EACH: usize = 16;
 
-/// The same for the small batches of a decided cut. A replica that catches up must fetch them faster than a shard can make them.
+/// The same for the small batches of a decided cut. A replica that catches up must fetch them
+/// faster than a shard can make them.
 const SMALL_OF_EACH: usize = 256;
 
 /// Times that everybody has been asked before the wait stops to double.
 const DOUBLINGS: usize = 5;
 
-/// Longest time until everybody has been asked once more, in `ask_us`. Only one may have it, and a long outage must not delay the answer.
+/// Longest time until everybody has been asked once more, in `ask_us`. Only one may have it, and a
+/// long outage must not delay the answer.
 const ROUND_MAX: u64 = 32;
 
 /// Batches that one replica may make this one look for at a time by naming them.
@@ -64,8 +68,15 @@ pub(crate) struct Early {
 impl Early {
     /// Whether they show that all of a batch of `count` payments is certified and final.
     pub(crate) fn is_final(&self, count: u16, quorum: usize) -> bool {
-        self.applied.values().filter(|record| record.bits.count() == count && record.bits.is_full()).count() >= quorum
-            && self.certificate.as_ref().is_some_and(|votes| votes.certified(count, quorum).is_full())
+        self.applied
+            .values()
+            .filter(|record| record.bits.count() == count && record.bits.is_full())
+            .count()
+            >= quorum
+            && self
+                .certificate
+                .as_ref()
+                .is_some_and(|votes| votes.certified(count, quorum).is_full())
     }
 }
 
@@ -79,8 +90,14 @@ pub(crate) struct Fetcher {
 }
 
 impl Fetcher {
-    /// `by` knows more of a batch than this replica does. Returns the place for its records, if there is room for the hint.
-    pub(crate) fn hint(&mut self, cx: &mut Cx<'_>, by: ReplicaIndex, batch: Digest) -> Option<&mut Early> {
+    /// `by` knows more of a batch than this replica does. Returns the place for its records, if
+    /// there is room for the hint.
+    pub(crate) fn hint(
+        &mut self,
+        cx: &mut Cx<'_>,
+        by: ReplicaIndex,
+        batch: Digest,
+    ) -> Option<&mut Early> {
         cx.ask_soon();
         let has_room = self.hints.values().filter(|hint| hint.by == by).count() < HINTS_OF_EACH;
         (has_room || self.hints.contains_key(&batch)).then(|| self.expect(cx.now, by, batch))
@@ -102,7 +119,8 @@ impl Fetcher {
         self.hints.get_mut(batch).map(|hint| std::mem::take(&mut hint.early)).unwrap_or_default()
     }
 
-    /// Nothing is missing of a batch any more. Its hint makes room at once: a backlog brings many between two rounds.
+    /// Nothing is missing of a batch any more. Its hint makes room at once: a backlog brings many
+    /// between two rounds.
     pub(crate) fn drop_hint(&mut self, batch: &Digest) {
         self.hints.remove(batch);
     }
@@ -121,15 +139,24 @@ impl Fetcher {
         self.hints.iter().map(|(digest, hint)| (Ask::Batch(*digest), Some(hint.by)))
     }
 
-    /// One round: asks for each of `missing`, most urgent first, whose time has come. `decided`: the cut that waits for some of it.
-    pub(crate) fn ask(&mut self, cx: &mut Cx<'_>, mut missing: Vec<Missing>, decided: Option<&CutValue>) {
+    /// One round: asks for each of `missing`, most urgent first, whose time has come. `decided`:
+    /// the cut that waits for some of it.
+    pub(crate) fn ask(
+        &mut self,
+        cx: &mut Cx<'_>,
+        mut missing: Vec<Missing>,
+        decided: Option<&CutValue>,
+    ) {
         let mut before = std::mem::take(&mut self.open);
-        let sizes =
-            decided.into_iter().flat_map(|value| value.bits.iter()).map(|entry| (entry.header, entry.bits.count()));
+        let sizes = decided
+            .into_iter()
+            .flat_map(|value| value.bits.iter())
+            .map(|entry| (entry.header, entry.bits.count()));
         let mut shares = Shares { used: BTreeMap::new(), sizes: sizes.collect() };
         let mut known = BTreeSet::new();
         missing.retain(|(ask, _)| known.insert(ask.clone()));
-        // One of each claimant in turn: one that names many things that do not exist must not delay the others.
+        // One of each claimant in turn: one that names many things that do not exist must not delay
+        // the others.
         let mut turns: BTreeMap<Option<ReplicaIndex>, usize> = BTreeMap::new();
         missing.sort_by_cached_key(|(_, hint)| {
             let turn = turns.entry(*hint).or_default();
@@ -138,8 +165,10 @@ impl Fetcher {
         });
         for (ask, hint) in missing {
             let mut request = before.remove(&ask);
-            // A new claimant is asked at once, and the turns of the others go on: a liar's earlier claim must not have used up the time.
-            if let Some((known, claimant)) = request.as_mut().zip(hint.map(|replica| cx.id.peer(replica)))
+            // A new claimant is asked at once, and the turns of the others go on: a liar's earlier
+            // claim must not have used up the time.
+            if let Some((known, claimant)) =
+                request.as_mut().zip(hint.map(|replica| cx.id.peer(replica)))
                 && known.claimant != hint
                 && claimant != cx.me()
                 && shares.take(claimant, &ask)
@@ -150,7 +179,10 @@ impl Fetcher {
             let request = match request {
                 Some(request) if request.due > cx.now => request,
                 Some(request) => send_request(cx, &ask, Some(request), None, &mut shares),
-                None => Request { claimant: hint, ..send_request(cx, &ask, None, hint.or(self.heard), &mut shares) },
+                None => Request {
+                    claimant: hint,
+                    ..send_request(cx, &ask, None, hint.or(self.heard), &mut shares)
+                },
             };
             self.open.insert(ask, request);
         }
@@ -171,15 +203,18 @@ impl Shares {
 
     /// Counts a request to `holder`, unless it has been asked enough.
     fn take(&mut self, holder: NodeId, ask: &Ask) -> bool {
-        let known = if let Ask::Batch(digest) = ask { self.sizes.get(digest).copied() } else { None };
-        let size = usize::from(known.unwrap_or(MAX_BATCH_PAYMENTS)).max(Self::OF_EACH / SMALL_OF_EACH);
+        let known =
+            if let Ask::Batch(digest) = ask { self.sizes.get(digest).copied() } else { None };
+        let size =
+            usize::from(known.unwrap_or(MAX_BATCH_PAYMENTS)).max(Self::OF_EACH / SMALL_OF_EACH);
         let used = self.used.entry(holder).or_default();
         *used = used.saturating_add(size);
         *used <= Self::OF_EACH
     }
 }
 
-/// Asks the next who may have it and has not been asked too much in this round. A new request goes to `first`.
+/// Asks the next who may have it and has not been asked too much in this round. A new request goes
+/// to `first`.
 fn send_request(
     cx: &mut Cx<'_>,
     ask: &Ask,
@@ -191,7 +226,10 @@ fn send_request(
     if matches!(ask, Ask::Records | Ask::RecordsIn(_)) {
         // A quorum has to answer, and everybody may have evidence.
         cx.broadcast(Message::Ask(ask.clone()));
-        return Request { due: cx.now.saturating_add(cx.wait_us(Wait::Records)), ..Request::default() };
+        return Request {
+            due: cx.now.saturating_add(cx.wait_us(Wait::Records)),
+            ..Request::default()
+        };
     }
     let holders = holders(cx.id, ask);
     let mut request = known.unwrap_or_else(|| {
@@ -201,27 +239,35 @@ fn send_request(
     });
     let mut in_turn = (request.next..request.next.saturating_add(holders.len()))
         .filter_map(|turn| Some((turn, *holders.get(turn.checked_rem(holders.len())?)?)));
-    let Some((turn, holder)) = in_turn.find(|(_, holder)| shares.take(*holder, ask)) else { return request };
+    let Some((turn, holder)) = in_turn.find(|(_, holder)| shares.take(*holder, ask)) else {
+        return request;
+    };
     request.next = turn.saturating_add(usize::from(!planted(Bug::AskOneOnly)));
     request.asked = request.asked.saturating_add(1);
     cx.send(holder, Message::Ask(ask.clone()));
-    let rounds = request.asked.saturating_sub(1).checked_div(holders.len()).unwrap_or(0).min(DOUBLINGS);
-    let longest = ask_us.saturating_mul(ROUND_MAX).checked_div(holders.len() as u64).unwrap_or(ask_us);
-    // A follower's driver repeats no request that is under way. So only those that it has dropped go out again, and they need not wait.
+    let rounds =
+        request.asked.saturating_sub(1).checked_div(holders.len()).unwrap_or(0).min(DOUBLINGS);
+    let longest =
+        ask_us.saturating_mul(ROUND_MAX).checked_div(holders.len() as u64).unwrap_or(ask_us);
+    // A follower's driver repeats no request that is under way. So only those that it has dropped
+    // go out again, and they need not wait.
     let round_trip = if cx.me().is_follower() { RoundTrip::default() } else { cx.round_trip() };
-    request.due = cx.now.saturating_add(round_trip.wait_us(Wait::Answer).saturating_mul(1 << rounds).min(longest));
+    request.due = cx
+        .now
+        .saturating_add(round_trip.wait_us(Wait::Answer).saturating_mul(1 << rounds).min(longest));
     request
 }
 
-/// Everybody who may have it, always in the same order. First those whom a replica of a large network is connected to.
+/// Everybody who may have it, always in the same order. First those whom a replica of a large
+/// network is connected to.
 fn holders(id: &Identity, ask: &Ask) -> Vec<NodeId> {
     let NodeId { shard: here, replica: me } = id.node;
     let source = match ask {
         // A follower is connected to no replica that it could rely on in another shard.
         _ if id.node.is_follower() => here,
-        Ask::Credits { source: shard, .. } | Ask::Chain { source: shard, .. } | Ask::Consumed { by: shard, .. } => {
-            *shard
-        }
+        Ask::Credits { source: shard, .. }
+        | Ask::Chain { source: shard, .. }
+        | Ask::Consumed { by: shard, .. } => *shard,
         _ => here,
     };
     let shards = BTreeSet::from([here, source]).into_iter();

@@ -1,9 +1,10 @@
 //! Answers to followers, read from the store of any replica.
 //!
 //! A follower is a [`Replica`](crate::Replica) without a seat in the committee
-//! ([`NodeId::follower`](smt_types::message::NodeId::follower)): it signs nothing, and nobody sends it anything unasked. It gets whole
-//! cuts from a stream ([`cut`]), as a replica does that was away, and requests whatever else it lacks ([`answer`]). Both are read from stored
-//! records alone, so they take no time of the replica's thread.
+//! ([`NodeId::follower`](smt_types::message::NodeId::follower)): it signs nothing, and nobody sends
+//! it anything unasked. It gets whole cuts from a stream ([`cut`]), as a replica does that was
+//! away, and requests whatever else it lacks ([`answer`]). Both are read from stored records alone,
+//! so they take no time of the replica's thread.
 
 use crate::config::ANSWER_BYTES;
 use crate::ports::{Column, Reader};
@@ -16,8 +17,8 @@ use smt_types::{Digest, Epoch, ShardAddress};
 /// Headers in one answer.
 const HEADERS_MAX: usize = 16;
 
-/// Answers a follower's request to a replica of shard `here`. Empty where there is nothing to say, and for requests that only replicas
-/// ask. `now_us`: the wall clock.
+/// Answers a follower's request to a replica of shard `here`. Empty where there is nothing to say,
+/// and for requests that only replicas ask. `now_us`: the wall clock.
 #[must_use]
 pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -> Vec<Message> {
     match ask {
@@ -32,26 +33,32 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
         Ask::Chain { source, first, count } => {
             links::chain_part(reader, here, (*source, here), *first, *count).into_iter().collect()
         }
-        Ask::Consumed { by, of, .. } if *of == here => {
-            stored::linked_header(reader, *by).map(|header| Message::Header(Box::new(header))).into_iter().collect()
-        }
+        Ask::Consumed { by, of, .. } if *of == here => stored::linked_header(reader, *by)
+            .map(|header| Message::Header(Box::new(header)))
+            .into_iter()
+            .collect(),
         Ask::HandOvers(known) => stored::hand_overs_for(reader, known),
         Ask::Batch(digest) => {
-            let batch = stored::batch(reader, digest).map(|(batch, _)| Message::Batch(Box::new(batch), None));
+            let batch = stored::batch(reader, digest)
+                .map(|(batch, _)| Message::Batch(Box::new(batch), None));
             let certificates = stored::certificates(reader, digest).into_iter();
-            batch.into_iter().chain(certificates.map(|votes| Message::Certificate(Box::new(votes)))).collect()
+            batch
+                .into_iter()
+                .chain(certificates.map(|votes| Message::Certificate(Box::new(votes))))
+                .collect()
         }
         Ask::Log(term, position) => {
-            let entries = stored::answer_entries(reader, *term, *position, ANSWER_BYTES).into_iter();
+            let entries =
+                stored::answer_entries(reader, *term, *position, ANSWER_BYTES).into_iter();
             entries.map(|entry| Message::Entry(Box::new(entry), None)).collect()
         }
         _ => Vec::new(),
     }
 }
 
-/// Everything that a node needs to execute the cut of `epoch`, in the order in which it can use it: the decision, the credits, the entries, the
-/// batches, and last the certified header if there is one yet. The first `skip` messages are left out, and the others are read when they are
-/// needed.
+/// Everything that a node needs to execute the cut of `epoch`, in the order in which it can use it:
+/// the decision, the credits, the entries, the batches, and last the certified header if there is
+/// one yet. The first `skip` messages are left out, and the others are read when they are needed.
 ///
 /// Returns `None` if this store has not executed the cut, or has deleted it.
 pub fn cut(
@@ -60,18 +67,29 @@ pub fn cut(
     epoch: Epoch,
     skip: usize,
 ) -> Option<impl Iterator<Item = Message>> {
-    let decision = stored::decision(reader, epoch).filter(|_| !stored::is_fetched(reader, epoch))?;
-    let batches: Vec<Part> = decision.value.bits.iter().map(|entry| Part::Batch(entry.header)).collect();
+    let decision =
+        stored::decision(reader, epoch).filter(|_| !stored::is_fetched(reader, epoch))?;
+    let batches: Vec<Part> =
+        decision.value.bits.iter().map(|entry| Part::Batch(entry.header)).collect();
     let mut parts = vec![Part::Decision(Box::new(decision))];
     for (source, ends) in index::consumed_parcels(reader, epoch) {
-        parts.extend(stretches(reader, source, &ends).map(|parcels| Part::Chain(ChainPart { source, parcels })));
+        parts.extend(
+            stretches(reader, source, &ends)
+                .map(|parcels| Part::Chain(ChainPart { source, parcels })),
+        );
     }
-    parts.extend(stored::entry_keys(reader, epoch).map(|(position, term)| Part::Entry(position, term)));
+    parts.extend(
+        stored::entry_keys(reader, epoch).map(|(position, term)| Part::Entry(position, term)),
+    );
     let read = move |part| match part {
         Part::Decision(decision) => Some(Message::Decision(decision)),
         Part::Chain(part) => Some(Message::Chain(Box::new(part))),
-        Part::Entry(position, term) => Some(Message::Entry(Box::new(stored::entry(reader, position, term)?), None)),
-        Part::Batch(digest) => Some(Message::Batch(Box::new(stored::batch(reader, &digest)?.0), None)),
+        Part::Entry(position, term) => {
+            Some(Message::Entry(Box::new(stored::entry(reader, position, term)?), None))
+        }
+        Part::Batch(digest) => {
+            Some(Message::Batch(Box::new(stored::batch(reader, &digest)?.0), None))
+        }
         Part::Header => Some(Message::Header(Box::new(stored::header(reader, here, epoch)?))),
     };
     Some(parts.into_iter().chain(batches).chain([Part::Header]).skip(skip).filter_map(read))
@@ -86,8 +104,13 @@ enum Part {
     Header,
 }
 
-/// The parcels from `source` that end at the counts `ends`, the last stretch first, because that is how a receiver verifies them.
-fn stretches(reader: &dyn Reader, source: ShardAddress, ends: &[u64]) -> impl Iterator<Item = Stretch> {
+/// The parcels from `source` that end at the counts `ends`, the last stretch first, because that is
+/// how a receiver verifies them.
+fn stretches(
+    reader: &dyn Reader,
+    source: ShardAddress,
+    ends: &[u64],
+) -> impl Iterator<Item = Stretch> {
     let first = ends.first().map_or(0, |end| end.saturating_sub(1));
     let ending_at = move |count| stored::stretch(reader, Column::Inbox, source, first, count);
     let earlier = move |later: &Stretch| ending_at(later.0.first()?.before().count);

@@ -1,12 +1,16 @@
-//! The index: rows that lead from a payment's id, and from its payer and payee, to the batch that has it.
+//! The index: rows that lead from a payment's id, and from its payer and payee, to the batch that
+//! has it.
 //!
-//! Only queries need them, and there are three or more for each payment: written with the cut they would hold up everything behind it. So a
-//! cut writes one row that says which payments it owes rows for ([`Owed`]). A timer writes those rows afterwards, in slices, and then files
-//! the debt as paid. These writes need no order with others, so a driver may commit them later ([`is_deferrable`]). Until the store shows
-//! the debt as paid, look-ups by id are answered from memory. Paid debts are kept: by them the rows are found again when an epoch
-//! is deleted ([`crate::prune`]).
+//! Only queries need them, and there are three or more for each payment: written with the cut they
+//! would hold up everything behind it. So a cut writes one row that says which payments it owes
+//! rows for ([`Owed`]). A timer writes those rows afterwards, in slices, and then files the debt as
+//! paid. These writes need no order with others, so a driver may commit them later
+//! ([`is_deferrable`]). Until the store shows the debt as paid, look-ups by id are answered from
+//! memory. Paid debts are kept: by them the rows are found again when an epoch is deleted
+//! ([`crate::prune`]).
 //!
-//! The rows of payers and payees serve only account histories, so an operator may leave them out ([`Params::account_histories`](crate::Params)).
+//! The rows of payers and payees serve only account histories, so an operator may leave them out
+//! ([`Params::account_histories`](crate::Params)).
 
 use crate::context::{Cx, Timer};
 use crate::ports::{Column, Reader, Write, arrived, history_order, recorded};
@@ -14,7 +18,9 @@ use crate::stored::{self, HistoryRow};
 use crate::table::Table;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::credit::{Credit, Parcel};
-use smt_types::{Address, Amount, Canonical, Digest, Epoch, PaymentId, Seq, ShardAddress, SignedPayment, Slot};
+use smt_types::{
+    Address, Amount, Canonical, Digest, Epoch, PaymentId, Seq, ShardAddress, SignedPayment, Slot,
+};
 use std::collections::VecDeque;
 
 /// Longest row of [`Column::Unindexed`]: the payments and credits of the largest cut.
@@ -26,13 +32,15 @@ const SLICE_ROWS: usize = 1024;
 /// Wait between slices. It spreads the rows of 30,000 payments over a second.
 const PACE_US: u64 = 10_000;
 
-/// The debt of a cut as it is stored. It points to payments and credits, which are stored elsewhere.
+/// The debt of a cut as it is stored. It points to payments and credits, which are stored
+/// elsewhere.
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
 struct Debt {
     shard: ShardAddress,
     /// The header digests of the cut's batches.
     batches: Vec<Digest>,
-    /// The payments in the order of their slots, each as an index into `batches` and an index into that batch.
+    /// The payments in the order of their slots, each as an index into `batches` and an index into
+    /// that batch.
     payments: Vec<(u16, u16)>,
     /// For each source, the count of its channel after each parcel that the cut has consumed.
     parcels: Vec<(ShardAddress, Vec<u64>)>,
@@ -45,17 +53,25 @@ struct Debt {
 }
 
 impl Debt {
-    /// The debt of a cut, whether it is paid or not. A cut without payments, credits and fees has none.
+    /// The debt of a cut, whether it is paid or not. A cut without payments, credits and fees has
+    /// none.
     fn of(reader: &dyn Reader, epoch: Epoch) -> Option<Debt> {
         let key = stored::epoch_key(epoch);
         // A debt moves from the first column to the second, so this order cannot miss it.
-        let row = [Column::Unindexed, Column::Indexed].into_iter().find_map(|column| reader.get(column, &key))?;
+        let row = [Column::Unindexed, Column::Indexed]
+            .into_iter()
+            .find_map(|column| reader.get(column, &key))?;
         Debt::from_bytes(&row, MAX_DEBT_BYTES).ok()
     }
 
     /// Reads the payments from their batches, and converts each with its position.
-    fn read_payments<T>(&self, reader: &dyn Reader, convert: impl Fn((u16, u16), &SignedPayment) -> T) -> Vec<T> {
-        let batches: Vec<_> = self.batches.iter().map(|digest| stored::batch(reader, digest)).collect();
+    fn read_payments<T>(
+        &self,
+        reader: &dyn Reader,
+        convert: impl Fn((u16, u16), &SignedPayment) -> T,
+    ) -> Vec<T> {
+        let batches: Vec<_> =
+            self.batches.iter().map(|digest| stored::batch(reader, digest)).collect();
         let payment = |position: &(u16, u16)| {
             let (batch, _) = batches.get(usize::from(position.0))?.as_ref()?;
             Some(convert(*position, batch.payments.get(usize::from(position.1))?))
@@ -65,7 +81,8 @@ impl Debt {
 
     fn read_parcels(&self, reader: &dyn Reader) -> Vec<(ShardAddress, Vec<Parcel>)> {
         let read = |(source, ends): &(ShardAddress, Vec<u64>)| {
-            let parcel = |count: &u64| stored::parcel_ending_at(reader, Column::Inbox, *source, *count);
+            let parcel =
+                |count: &u64| stored::parcel_ending_at(reader, Column::Inbox, *source, *count);
             (*source, ends.iter().filter_map(parcel).collect())
         };
         self.parcels.iter().map(read).collect()
@@ -82,7 +99,8 @@ pub(crate) struct JoinedPayment {
     pub(crate) position: (u16, u16),
 }
 
-/// Whether a write of a step belongs to the index. A driver may commit such writes after later steps, but in their own order.
+/// Whether a write of a step belongs to the index. A driver may commit such writes after later
+/// steps, but in their own order.
 #[must_use]
 pub fn is_deferrable(write: &Write) -> bool {
     match write.column {
@@ -92,7 +110,8 @@ pub fn is_deferrable(write: &Write) -> bool {
     }
 }
 
-/// A row of the index: its kind, and the number of what it is about among the cut's payments, credits, or payments of objects.
+/// A row of the index: its kind, and the number of what it is about among the cut's payments,
+/// credits, or payments of objects.
 #[derive(Clone, Copy, Debug)]
 enum Row {
     Payment(u32),
@@ -121,7 +140,8 @@ pub(crate) struct Owed {
     payments: Vec<JoinedPayment>,
     /// The parcels that the cut has consumed, by source.
     consumed: Vec<(ShardAddress, Vec<Parcel>)>,
-    /// Their payments to accounts of this shard, each with its source and number. What the shard passes on gets no rows.
+    /// Their payments to accounts of this shard, each with its source and number. What the shard
+    /// passes on gets no rows.
     credits: Vec<(ShardAddress, u64, PaymentId, Address)>,
     /// Payments of this shard's objects.
     paid: Vec<Credit>,
@@ -130,7 +150,8 @@ pub(crate) struct Owed {
     has_histories: bool,
     by_id: Table<PaymentId, u32>,
     credited: Table<PaymentId, ()>,
-    /// The rows that are not written, each with the beginning of its key; the smallest last. `None` before the first slice.
+    /// The rows that are not written, each with the beginning of its key; the smallest last. `None`
+    /// before the first slice.
     unwritten: Option<Vec<(u64, Row)>>,
 }
 
@@ -149,7 +170,8 @@ impl Owed {
         for (payment, number) in payments.iter().zip(0u32..) {
             by_id.insert(payment.id, number);
         }
-        let mut credits = Vec::from_iter(arrived(shard, &consumed).filter(|(_, _, credit)| credit.has_money()));
+        let mut credits =
+            Vec::from_iter(arrived(shard, &consumed).filter(|(_, _, credit)| credit.has_money()));
         credits.sort_by(|(_, _, one), (_, _, other)| history_order(one, other));
         paid.sort_by(history_order);
         let credits: Vec<_> = credits
@@ -158,7 +180,9 @@ impl Owed {
             .collect();
         let mut credited = Table::new();
         credited.reserve(credits.len());
-        for id in credits.iter().map(|(_, _, id, _)| *id).chain(paid.iter().map(|credit| credit.payment)) {
+        for id in
+            credits.iter().map(|(_, _, id, _)| *id).chain(paid.iter().map(|credit| credit.payment))
+        {
             credited.insert(id, ());
         }
         let (has_histories, unwritten) = (true, None);
@@ -181,10 +205,19 @@ impl Owed {
     /// The debt as one row: open in [`Column::Unindexed`], paid in [`Column::Indexed`].
     pub(crate) fn write(&self, column: Column) -> Write {
         let ends = |parcels: &[Parcel]| parcels.iter().map(|parcel| parcel.after().count).collect();
-        let parcels = self.consumed.iter().map(|(source, parcels)| (*source, ends(parcels))).collect();
+        let parcels =
+            self.consumed.iter().map(|(source, parcels)| (*source, ends(parcels))).collect();
         let payments = self.payments.iter().map(|payment| payment.position).collect();
         let Owed { shard, ref batches, ref paid, fees, has_histories, .. } = *self;
-        let debt = Debt { shard, batches: batches.clone(), payments, parcels, paid: paid.clone(), fees, has_histories };
+        let debt = Debt {
+            shard,
+            batches: batches.clone(),
+            payments,
+            parcels,
+            paid: paid.clone(),
+            fees,
+            has_histories,
+        };
         stored::put(column, stored::epoch_key(self.epoch), &debt)
     }
 
@@ -199,7 +232,8 @@ impl Owed {
             position,
         };
         let (payments, consumed) = (debt.read_payments(reader, joined), debt.read_parcels(reader));
-        let owed = Owed::new(debt.shard, epoch, debt.batches, payments, consumed, debt.paid, debt.fees);
+        let owed =
+            Owed::new(debt.shard, epoch, debt.batches, payments, consumed, debt.paid, debt.fees);
         Some(Owed { has_histories: debt.has_histories, ..owed })
     }
 
@@ -215,7 +249,9 @@ impl Owed {
 
     /// The payments from other shards that it has credited.
     pub(crate) fn credits(&self) -> impl Iterator<Item = &Credit> {
-        arrived(self.shard, &self.consumed).map(|(_, _, credit)| credit).filter(|credit| credit.has_money())
+        arrived(self.shard, &self.consumed)
+            .map(|(_, _, credit)| credit)
+            .filter(|credit| credit.has_money())
     }
 
     /// The payments of this shard's objects.
@@ -249,12 +285,14 @@ impl Owed {
         self.unwritten.as_ref().is_some_and(Vec::is_empty)
     }
 
-    /// Deletes the next slice of rows. With the last one it deletes the debt and the credits that nothing refers to any more, and returns true.
+    /// Deletes the next slice of rows. With the last one it deletes the debt and the credits that
+    /// nothing refers to any more, and returns true.
     pub(crate) fn take_back(&mut self, mut write: impl FnMut(Write)) -> bool {
         let is_last = self.slice(|row| write(stored::delete(row.column, row.key)));
         if is_last {
             for (source, parcels) in &self.consumed {
-                let keys = parcels.iter().map(|parcel| stored::parcel_key(*source, parcel.after().count));
+                let keys =
+                    parcels.iter().map(|parcel| stored::parcel_key(*source, parcel.after().count));
                 keys.for_each(|key| write(stored::delete(Column::Inbox, key)));
             }
             write(stored::delete(Column::Indexed, stored::epoch_key(self.epoch)));
@@ -270,7 +308,9 @@ impl Owed {
         let left = rows.partition_point(|(key, _)| Some(*key) > last);
         // The payments are in another order. See `Table::prefetch` for why this is faster.
         let touch = |row: &Row| match row {
-            Row::Payment(number) | Row::Payee(number) => self.payments.get(*number as usize).copied(),
+            Row::Payment(number) | Row::Payee(number) => {
+                self.payments.get(*number as usize).copied()
+            }
             _ => None,
         };
         rows.iter().skip(left).for_each(|(_, row)| _ = std::hint::black_box(touch(row)));
@@ -279,7 +319,8 @@ impl Owed {
         left == 0
     }
 
-    /// All rows, descending by column and the first bytes of their keys: a store takes sorted keys much faster.
+    /// All rows, descending by column and the first bytes of their keys: a store takes sorted keys
+    /// much faster.
     fn rows(&self) -> Vec<(u64, Row)> {
         let mut rows = Vec::with_capacity(self.payments.len().saturating_mul(3));
         let mut add = |column: Column, [a, b, c, d, e, f, g, ..]: [u8; 32], row: Row| {
@@ -295,7 +336,8 @@ impl Owed {
                 add(Column::History, payment.payee.0, Row::Payee(number));
             }
         }
-        for (((_, _, id, payee), number), nth) in self.credits.iter().zip(0u32..).zip(&mut received) {
+        for (((_, _, id, payee), number), nth) in self.credits.iter().zip(0u32..).zip(&mut received)
+        {
             add(Column::Credited, id.0.0, Row::Credit(number));
             add(Column::History, payee.0, Row::CreditPayee(number, nth));
         }
@@ -332,31 +374,49 @@ impl Owed {
             }
             Row::Payer(number) => {
                 let (JoinedPayment { slot, .. }, (batch, index)) = payment(number)?;
-                history(stored::paid_key(&slot.payer, epoch, slot.seq), HistoryRow::Payment(batch, index))
+                history(
+                    stored::paid_key(&slot.payer, epoch, slot.seq),
+                    HistoryRow::Payment(batch, index),
+                )
             }
             Row::Payee(number) => {
                 let (payment, (batch, index)) = payment(number)?;
-                history(stored::received_key(&payment.payee, epoch, number.into()), HistoryRow::Payment(batch, index))
+                history(
+                    stored::received_key(&payment.payee, epoch, number.into()),
+                    HistoryRow::Payment(batch, index),
+                )
             }
             Row::Credit(number) => credited(self.credits.get(number as usize)?.2),
             Row::Sent(number) => credited(self.paid.get(number as usize)?.payment),
             Row::FeesId => credited(self.fees()?.payment),
             Row::CreditPayee(number, nth) => {
                 let (source, number, _, payee) = self.credits.get(number as usize)?;
-                history(stored::received_key(payee, epoch, nth.into()), HistoryRow::Credit(*source, *number))
+                history(
+                    stored::received_key(payee, epoch, nth.into()),
+                    HistoryRow::Credit(*source, *number),
+                )
             }
             Row::ObjectPayer(number) => {
                 let credit = self.paid.get(number as usize)?;
                 // Not by its seq: a reply has that of its message.
-                history(stored::paid_key(&credit.payer, epoch, Seq(number.into())), HistoryRow::Paid(credit.clone()))
+                history(
+                    stored::paid_key(&credit.payer, epoch, Seq(number.into())),
+                    HistoryRow::Paid(credit.clone()),
+                )
             }
             Row::ObjectPayee(number, nth) => {
                 let credit = self.paid.get(number as usize)?;
-                history(stored::received_key(&credit.payee, epoch, nth.into()), HistoryRow::Paid(credit.clone()))
+                history(
+                    stored::received_key(&credit.payee, epoch, nth.into()),
+                    HistoryRow::Paid(credit.clone()),
+                )
             }
             Row::Fees => {
                 let (account, sum) = self.fees?;
-                history(stored::received_key(&account, epoch, u64::MAX), HistoryRow::Fees(account, sum))
+                history(
+                    stored::received_key(&account, epoch, u64::MAX),
+                    HistoryRow::Fees(account, sum),
+                )
             }
         })
     }
@@ -371,7 +431,11 @@ pub(crate) struct Index {
 impl Index {
     /// Notes what a cut owes, durably with the cut.
     pub(crate) fn owe(&mut self, cx: &mut Cx<'_>, owed: Owed) {
-        if owed.payments.is_empty() && owed.consumed.is_empty() && owed.paid.is_empty() && owed.fees.is_none() {
+        if owed.payments.is_empty()
+            && owed.consumed.is_empty()
+            && owed.paid.is_empty()
+            && owed.fees.is_none()
+        {
             return;
         }
         let owed = Owed { has_histories: cx.id.params.account_histories, ..owed };
@@ -392,7 +456,8 @@ impl Index {
     /// Writes the next slice. If several cuts wait, one slice for each.
     pub(crate) fn on_timer(&mut self, cx: &mut Cx<'_>) {
         let is_stored = |owed: &mut Owed| {
-            owed.is_paid() && cx.reader.get(Column::Unindexed, &stored::epoch_key(owed.epoch)).is_none()
+            owed.is_paid()
+                && cx.reader.get(Column::Unindexed, &stored::epoch_key(owed.epoch)).is_none()
         };
         while self.owed.pop_front_if(is_stored).is_some() {}
         for _ in 0..self.owed.len() {
@@ -405,7 +470,11 @@ impl Index {
     }
 
     /// The batch of a payment that is in a cut: (header digest, index, epoch of its cut).
-    pub(crate) fn joined(&self, reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
+    pub(crate) fn joined(
+        &self,
+        reader: &dyn Reader,
+        id: &PaymentId,
+    ) -> Option<(Digest, u16, Epoch)> {
         self.joined_unindexed(id).or_else(|| stored::payment(reader, id))
     }
 
@@ -446,8 +515,8 @@ impl Index {
     }
 }
 
-/// The payments of the cut of `epoch` by slot, and the credits that it has recorded. `None` if it had neither, or nothing is kept of it any more.
-/// Cost: reads all batches that they are in.
+/// The payments of the cut of `epoch` by slot, and the credits that it has recorded. `None` if it
+/// had neither, or nothing is kept of it any more. Cost: reads all batches that they are in.
 #[must_use]
 pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SignedPayment>, Vec<Credit>)> {
     let debt = Debt::of(reader, epoch)?;
@@ -455,7 +524,8 @@ pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SignedPayment>
     Some((debt.read_payments(reader, |_, signed| signed.clone()), credits))
 }
 
-/// For each source of the cut of `epoch`, the count of its channel after each parcel that the cut has consumed.
+/// For each source of the cut of `epoch`, the count of its channel after each parcel that the cut
+/// has consumed.
 pub(crate) fn consumed_parcels(reader: &dyn Reader, epoch: Epoch) -> Vec<(ShardAddress, Vec<u64>)> {
     Debt::of(reader, epoch).map(|debt| debt.parcels).unwrap_or_default()
 }
@@ -476,8 +546,15 @@ mod tests {
             position: (0, n),
         };
         let payments = (0..5_000).map(payment).collect();
-        let mut owed =
-            Owed::new(ShardAddress::ROOT, Epoch(1), vec![Digest::ZERO], payments, Vec::new(), Vec::new(), None);
+        let mut owed = Owed::new(
+            ShardAddress::ROOT,
+            Epoch(1),
+            vec![Digest::ZERO],
+            payments,
+            Vec::new(),
+            Vec::new(),
+            None,
+        );
         let (mut keys, mut slice_of, mut slices) = (BTreeSet::new(), BTreeMap::new(), 0);
         while !owed.is_paid() {
             owed.pay(|write| {

@@ -1,7 +1,9 @@
-//! The protocol: certification, epoch cut, evidence. `docs/internals/protocol.md` specifies it; "protocol.md 4.2" in comments is a section of it.
+//! The protocol: certification, epoch cut, evidence. `docs/internals/protocol.md` specifies it;
+//! "protocol.md 4.2" in comments is a section of it.
 //!
-//! Everything here is `(state, now, input) → effects`: no clock, no sockets, no disk, no unseeded randomness, no
-//! iteration order that differs between runs. The daemon and the simulator drive the same [`Replica`].
+//! Everything here is `(state, now, input) → effects`: no clock, no sockets, no disk, no unseeded
+//! randomness, no iteration order that differs between runs. The daemon and the simulator drive the
+//! same [`Replica`].
 //!
 //! Modules, from low to high:
 //!
@@ -25,7 +27,10 @@
 //! | `parts`, `right_to_vote` | what needs several parts |
 //! | [`replica`], `queries` | one replica: `step`, and what the driver may ask |
 //! | [`follow`], [`adopt`], [`prune`] | apart from a running replica: answers to followers, fetched states, deleting old epochs |
-#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
+#![cfg_attr(
+    test,
+    allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")
+)]
 
 pub mod adopt;
 pub mod budget;

@@ -1,14 +1,19 @@
-//! Credits between adjacent shards: sent, received, verified, and offered to cuts (protocol.md 4.7).
+//! Credits between adjacent shards: sent, received, verified, and offered to cuts (protocol.md
+//! 4.7).
 //!
-//! A source's credits for this shard are numbered, and its certified header commits to their count, their sum and a hash chain over them. A
-//! header goes directly to each shard with which it has changed a channel, so credits need no gossip. If the credits or their acknowledgement
-//! get lost, the source asks for the latter ([`Ask::Consumed`]).
+//! A source's credits for this shard are numbered, and its certified header commits to their count,
+//! their sum and a hash chain over them. A header goes directly to each shard with which it has
+//! changed a channel, so credits need no gossip. If the credits or their acknowledgement get lost,
+//! the source asks for the latter ([`Ask::Consumed`]).
 //!
-//! Credits prove themselves, so anybody may send them: the source, or a member of this committee that has had them from it. A replica is
-//! connected to only one replica of the source, and depends on its committee when that one is down.
+//! Credits prove themselves, so anybody may send them: the source, or a member of this committee
+//! that has had them from it. A replica is connected to only one replica of the source, and depends
+//! on its committee when that one is down.
 //!
-//! A dishonest source can sign several chains. A replica holds the first one that it gets, and keeps it until a cut has been executed, so that
-//! what it has reported or prepared stays available. If a cut names another chain, the replica fetches that from its peers, without a header.
+//! A dishonest source can sign several chains. A replica holds the first one that it gets, and
+//! keeps it until a cut has been executed, so that what it has reported or prepared stays
+//! available. If a cut names another chain, the replica fetches that from its peers, without a
+//! header.
 
 mod inbox;
 
@@ -28,7 +33,8 @@ use smt_types::report::{Report, SourceCount};
 use smt_types::{Amount, Canonical, CutValue, Epoch, ReplicaIndex, ShardAddress};
 use std::collections::BTreeMap;
 
-/// Epochs to wait for an acknowledgement before requesting it. Credits are usually consumed in the second.
+/// Epochs to wait for an acknowledgement before requesting it. Credits are usually consumed in the
+/// second.
 const PATIENCE_EPOCHS: u64 = 3;
 
 /// Credits that the cut under way names.
@@ -86,14 +92,16 @@ fn share(cx: &Cx<'_>, source: ShardAddress) -> u64 {
     cx.id.network.routes.share(source, cx.me().shard, cx.id.params.cut_credits)
 }
 
-/// Whether the next cut can consume up to a named count: an adjacent shard's, above the cursor, and not too much at once.
+/// Whether the next cut can consume up to a named count: an adjacent shard's, above the cursor, and
+/// not too much at once.
 pub(crate) fn is_source(cx: &Cx<'_>, point: &SourceCount) -> bool {
     let new = point.count.saturating_sub(cx.ledger.cursor(point.source).count);
     cx.id.network.routes.are_adjacent(point.source, cx.me().shard)
         && (1..share(cx, point.source).saturating_add(MAX_PARCEL_CREDITS as u64)).contains(&new)
 }
 
-/// The money that the next cut may take in, if the shard holds `supply`. An honest source cannot send more, because no more exists.
+/// The money that the next cut may take in, if the shard holds `supply`. An honest source cannot
+/// send more, because no more exists.
 fn room(cx: &Cx<'_>, supply: Amount) -> u128 {
     if planted(Bug::ConsumeBeyondSupply) {
         u64::MAX.into()
@@ -107,11 +115,13 @@ fn is_adoptable(cx: &Cx<'_>, stamp: Stamp) -> bool {
     cx.clocks.check(cx.now, Limit::Merge, stamp).is_some()
 }
 
-/// Whether the credits under a header wait for the wall clock. They do if that takes a moment. A header that is further ahead was stamped by
-/// a wrong clock, so its credits are consumed without its stamp.
+/// Whether the credits under a header wait for the wall clock. They do if that takes a moment. A
+/// header that is further ahead was stamped by a wrong clock, so its credits are consumed without
+/// its stamp.
 fn is_early(cx: &Cx<'_>, stamp: Stamp) -> bool {
     !is_adoptable(cx, stamp)
-        && (cx.clocks.check(cx.now, Limit::Vote, stamp).is_some() || planted(Bug::WaitForSourceClock))
+        && (cx.clocks.check(cx.now, Limit::Vote, stamp).is_some()
+            || planted(Bug::WaitForSourceClock))
 }
 
 impl Links {
@@ -120,8 +130,8 @@ impl Links {
         self.inboxes.values().flat_map(Inbox::held).flat_map(Parcel::credits)
     }
 
-    /// The credits that this replica names for the next cut, ascending by source. The shard holds `supply`. `choose` picks a count from each
-    /// source's offer.
+    /// The credits that this replica names for the next cut, ascending by source. The shard holds
+    /// `supply`. `choose` picks a count from each source's offer.
     pub(crate) fn offer(
         &self,
         cx: &Cx<'_>,
@@ -141,13 +151,20 @@ impl Links {
             let share_end = cursor.count.saturating_add(share(cx, *source));
             let money = |channel: Channel| channel.sum.saturating_sub(cursor.sum);
             let fits = |parcel: &&Parcel| {
-                parcel.before().count < share_end && parcel.after().count <= proven && money(parcel.after()) <= room
+                parcel.before().count < share_end
+                    && parcel.after().count <= proven
+                    && money(parcel.after()) <= room
             };
             let last = inbox.held().take_while(fits).last().map(|parcel| parcel.after().count);
             let count = choose(*source, &Offer { inbox, last })?;
             let channel = inbox.held().map(Parcel::after).find(|channel| channel.count == count)?;
             room = room.saturating_sub(money(channel));
-            Some(SourceCount { source: *source, count, epoch: inbox.header_over(count)?.epoch, chain: channel.chain })
+            Some(SourceCount {
+                source: *source,
+                count,
+                epoch: inbox.header_over(count)?.epoch,
+                chain: channel.chain,
+            })
         };
         let mut named: Vec<SourceCount> = sources.into_iter().filter_map(name).collect();
         named.sort_unstable();
@@ -184,9 +201,14 @@ impl Links {
         sources.chunk_by(PartialEq::eq).any(|same| same.len() > cx.id.committee.liars())
     }
 
-    /// Whether the credits that a value names are here, and would leave a shard that holds `supply` with no more than all money, even if it
-    /// passed none of them on.
-    pub(crate) fn keeps_within_supply(&self, cx: &Cx<'_>, supply: Amount, value: &CutValue) -> bool {
+    /// Whether the credits that a value names are here, and would leave a shard that holds `supply`
+    /// with no more than all money, even if it passed none of them on.
+    pub(crate) fn keeps_within_supply(
+        &self,
+        cx: &Cx<'_>,
+        supply: Amount,
+        value: &CutValue,
+    ) -> bool {
         let spend = |room: u128, point: &SourceCount| {
             let channel = self.up_to(point)?.last()?.after();
             room.checked_sub(channel.sum.checked_sub(cx.ledger.cursor(point.source).sum)?)
@@ -194,7 +216,8 @@ impl Links {
         value.consumed.iter().try_fold(room(cx, supply), spend).is_some()
     }
 
-    /// The stamp that a report or a value has to adopt for a named point: that of the first header here over those credits, unless it is far ahead.
+    /// The stamp that a report or a value has to adopt for a named point: that of the first header
+    /// here over those credits, unless it is far ahead.
     pub(crate) fn stamp(&self, cx: &Cx<'_>, point: &SourceCount) -> Option<Stamp> {
         let stamp = self.inboxes.get(&point.source)?.header_over(point.count)?.stamp;
         (is_adoptable(cx, stamp) && !planted(Bug::ForgetSourceClocks)).then_some(stamp)
@@ -202,42 +225,68 @@ impl Links {
 
     /// The parcels that a value consumes, by source and oldest first. `None` if some are not here.
     pub(crate) fn credits_of(&self, value: &CutValue) -> Option<Vec<(ShardAddress, Vec<Parcel>)>> {
-        value.consumed.iter().map(|point| Some((point.source, self.up_to(point)?.cloned().collect()))).collect()
+        value
+            .consumed
+            .iter()
+            .map(|point| Some((point.source, self.up_to(point)?.cloned().collect())))
+            .collect()
     }
 
-    /// Drops what a cut has consumed, once the ledger has executed it. A chain that was held instead of the cut's is dropped too.
+    /// Drops what a cut has consumed, once the ledger has executed it. A chain that was held
+    /// instead of the cut's is dropped too.
     pub(crate) fn consume(&mut self, cx: &mut Cx<'_>, value: &CutValue) {
         for (source, inbox) in &mut self.inboxes {
             inbox.consume(cx, value.consumed.iter().find(|point| point.source == *source));
         }
     }
 
-    /// Credits from another shard, under a certified header of it. Returns whether the cut may go on.
-    pub(crate) fn on_credits(&mut self, cx: &mut Cx<'_>, from: NodeId, bundle: CreditBundle, named: &[Named]) -> bool {
+    /// Credits from another shard, under a certified header of it. Returns whether the cut may go
+    /// on.
+    pub(crate) fn on_credits(
+        &mut self,
+        cx: &mut Cx<'_>,
+        from: NodeId,
+        bundle: CreditBundle,
+        named: &[Named],
+    ) -> bool {
         self.on_header(cx, &bundle.header);
-        self.on_chain(cx, from, &ChainPart { source: bundle.header.header.shard, parcels: bundle.parcels }, named)
+        self.on_chain(
+            cx,
+            from,
+            &ChainPart { source: bundle.header.header.shard, parcels: bundle.parcels },
+            named,
+        )
     }
 
-    /// Credits that may lead to a header here, or to a point that the cut under way names. Returns whether the cut may go on.
-    pub(crate) fn on_chain(&mut self, cx: &mut Cx<'_>, from: NodeId, part: &ChainPart, named: &[Named]) -> bool {
+    /// Credits that may lead to a header here, or to a point that the cut under way names. Returns
+    /// whether the cut may go on.
+    pub(crate) fn on_chain(
+        &mut self,
+        cx: &mut Cx<'_>,
+        from: NodeId,
+        part: &ChainPart,
+        named: &[Named],
+    ) -> bool {
         let Some(inbox) = self.inboxes.get_mut(&part.source) else {
             cx.ignore(Ignored::Unfit);
             return false;
         };
         let mut is_taken = inbox.take(cx, from, &part.parcels);
         let is_wanted = |named: &&Named| named.is_vouched && named.point.source == part.source;
-        if let Some(named) = named.iter().find(is_wanted).filter(|named| !inbox.holds(&named.point)) {
+        if let Some(named) = named.iter().find(is_wanted).filter(|named| !inbox.holds(&named.point))
+        {
             is_taken |= inbox.take_vouched(cx, from, &part.parcels, named.point);
         }
         if !is_taken {
-            let is_known = part.parcels.0.last().is_some_and(|last| last.after().count <= inbox.stored());
+            let is_known =
+                part.parcels.0.last().is_some_and(|last| last.after().count <= inbox.stored());
             cx.ignore(if is_known { Ignored::Known } else { Ignored::Gap });
         }
         is_taken
     }
 
-    /// A certified header of another shard. It may say that credits are missing here, and that ours have been consumed. Returns whether it was
-    /// new.
+    /// A certified header of another shard. It may say that credits are missing here, and that ours
+    /// have been consumed. Returns whether it was new.
     pub(crate) fn on_header(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) -> bool {
         let is_new = self.remote_headers.take(cx, certified);
         if let Some(change) = certified.changes.with(cx.me().shard)
@@ -248,23 +297,38 @@ impl Links {
         is_new
     }
 
-    /// Credits of ours that their shard has not consumed for some epochs: it may not have heard of them, or we not of it.
+    /// Credits of ours that their shard has not consumed for some epochs: it may not have heard of
+    /// them, or we not of it.
     fn unconsumed_elsewhere(&self, cx: &Cx<'_>) -> impl Iterator<Item = Ask> {
         // By the clock: our own cuts may stand still.
         let (of, now) = (cx.me().shard, cx.now);
         let patience = cx.id.params.epoch_us.saturating_mul(PATIENCE_EPOCHS);
         let is_late = move |(peer, shown): &(&ShardAddress, &Shown)| {
-            now >= shown.at.saturating_add(patience) && self.remote_headers.consumed_by(**peer) < shown.sent
+            now >= shown.at.saturating_add(patience)
+                && self.remote_headers.consumed_by(**peer) < shown.sent
         };
-        self.shown.iter().filter(is_late).map(move |(by, shown)| Ask::Consumed { by: *by, of, sent: shown.sent })
+        self.shown.iter().filter(is_late).map(move |(by, shown)| Ask::Consumed {
+            by: *by,
+            of,
+            sent: shown.sent,
+        })
     }
 
-    /// Another replica wants to know whether shard `by` has consumed the credits of shard `of`, which has sent `sent` of them.
-    pub(crate) fn on_consumed(&self, cx: &mut Cx<'_>, from: NodeId, by: ShardAddress, of: ShardAddress, sent: u64) {
+    /// Another replica wants to know whether shard `by` has consumed the credits of shard `of`,
+    /// which has sent `sent` of them.
+    pub(crate) fn on_consumed(
+        &self,
+        cx: &mut Cx<'_>,
+        from: NodeId,
+        by: ShardAddress,
+        of: ShardAddress,
+        sent: u64,
+    ) {
         let here = cx.me().shard;
         let header = if by == here && of == from.shard {
             if let Some(inbox) = self.inboxes.get(&of).filter(|inbox| inbox.cursor().count < sent) {
-                // Even if no credit is missing, the header here may be that of a closed committee, which this replica's mates refuse.
+                // Even if no credit is missing, the header here may be that of a closed committee,
+                // which this replica's mates refuse.
                 let first = if inbox.expects(sent) { sent } else { inbox.stored() };
                 cx.send(from, Message::Ask(Ask::Credits { source: of, destination: here, first }));
             }
@@ -280,24 +344,37 @@ impl Links {
     /// Credits that a header has promised, or that the cut under way names (`named`).
     pub(crate) fn missing(&self, cx: &Cx<'_>, named: &[Named], missing: &mut Vec<Missing>) {
         for Named { point, by, is_vouched } in named {
-            let Some(inbox) = self.inboxes.get(&point.source).filter(|inbox| !inbox.holds(point)) else { continue };
+            let Some(inbox) = self.inboxes.get(&point.source).filter(|inbox| !inbox.holds(point))
+            else {
+                continue;
+            };
             if *is_vouched {
                 missing.extend(inbox.missing_vouched(cx.now, *point).map(|ask| (ask, None)));
             }
             if !inbox.expects(point.count) {
-                let ask = Ask::Credits { source: point.source, destination: cx.me().shard, first: inbox.stored() };
+                let ask = Ask::Credits {
+                    source: point.source,
+                    destination: cx.me().shard,
+                    first: inbox.stored(),
+                };
                 missing.push((ask, *by));
             }
         }
         for (source, inbox) in &self.inboxes {
-            let claimant = named.iter().filter(|named| named.point.source == *source).max_by_key(|named| named.point);
-            missing.extend(inbox.missing(cx.now).map(|ask| (ask, claimant.and_then(|named| named.by))));
+            let claimant = named
+                .iter()
+                .filter(|named| named.point.source == *source)
+                .max_by_key(|named| named.point);
+            missing.extend(
+                inbox.missing(cx.now).map(|ask| (ask, claimant.and_then(|named| named.by))),
+            );
         }
         missing.extend(self.unconsumed_elsewhere(cx).map(|ask| (ask, None)));
     }
 
-    /// After a certified header of ours: it goes to the replica of the same index in each shard with which it changed a channel, with the new
-    /// credits if there are any. So a source learns what has been consumed.
+    /// After a certified header of ours: it goes to the replica of the same index in each shard
+    /// with which it changed a channel, with the new credits if there are any. So a source learns
+    /// what has been consumed.
     pub(crate) fn push_credits(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) {
         let epoch = certified.header.epoch;
         for change in certified.changes.0.iter() {
@@ -308,8 +385,19 @@ impl Links {
             }
             self.shown.insert(change.peer, Shown { epoch, sent: change.sent.count, at: cx.now });
             cx.write(stored::put(Column::LastChange, stored::shard_key(change.peer), &epoch));
-            if let Some(to) = cx.id.network.committee(change.peer).map(|committee| cx.id.counterpart(committee)) {
-                cx.send(to, with_credits(cx.reader, cx.me().shard, certified.clone(), change.peer, before.sent));
+            if let Some(to) =
+                cx.id.network.committee(change.peer).map(|committee| cx.id.counterpart(committee))
+            {
+                cx.send(
+                    to,
+                    with_credits(
+                        cx.reader,
+                        cx.me().shard,
+                        certified.clone(),
+                        change.peer,
+                        before.sent,
+                    ),
+                );
             }
         }
     }
@@ -326,7 +414,10 @@ impl Links {
             if let Some(ours) = own_header_for(cx.reader, here, peer)
                 && let Some(change) = ours.changes.with(peer)
             {
-                self.shown.insert(peer, Shown { epoch: ours.header.epoch, sent: change.sent.count, at: cx.now });
+                self.shown.insert(
+                    peer,
+                    Shown { epoch: ours.header.epoch, sent: change.sent.count, at: cx.now },
+                );
             }
         }
     }
@@ -334,16 +425,26 @@ impl Links {
 
 /// The newest certified header of shard `here` that lists its channels with `peer`.
 #[must_use]
-pub fn own_header_for(reader: &dyn Reader, here: ShardAddress, peer: ShardAddress) -> Option<CertifiedHeader> {
+pub fn own_header_for(
+    reader: &dyn Reader,
+    here: ShardAddress,
+    peer: ShardAddress,
+) -> Option<CertifiedHeader> {
     let changed = reader.get(Column::LastChange, &stored::shard_key(peer));
     let changed = changed.and_then(|row| Epoch::from_bytes(&row, row.len()).ok());
     // Other shards take no header of a closed committee but its last. That one lists all channels.
     let closing = stored::hand_overs(reader, here).pop().map(|last| last.header.epoch);
-    stored::header(reader, here, changed.max(closing)?).filter(|certified| certified.changes.with(peer).is_some())
+    stored::header(reader, here, changed.max(closing)?)
+        .filter(|certified| certified.changes.with(peer).is_some())
 }
 
-/// The rows in which a replica of shard `here` has the channel from `source` to `destination`: their column, and the shard they are filed by.
-fn rows_of(here: ShardAddress, source: ShardAddress, destination: ShardAddress) -> Option<(Column, ShardAddress)> {
+/// The rows in which a replica of shard `here` has the channel from `source` to `destination`:
+/// their column, and the shard they are filed by.
+fn rows_of(
+    here: ShardAddress,
+    source: ShardAddress,
+    destination: ShardAddress,
+) -> Option<(Column, ShardAddress)> {
     if source == here {
         Some((Column::Outbox, destination))
     } else {
@@ -364,7 +465,8 @@ pub(crate) fn chain_part(
     Some(Message::Chain(Box::new(ChainPart { source, parcels })))
 }
 
-/// The answer of a replica of shard `here` to [`Ask::Credits`]: the newest header that it has of that channel, and the last credits under it.
+/// The answer of a replica of shard `here` to [`Ask::Credits`]: the newest header that it has of
+/// that channel, and the last credits under it.
 pub(crate) fn credits_for(
     reader: &dyn Reader,
     here: ShardAddress,
@@ -378,7 +480,8 @@ pub(crate) fn credits_for(
     Some(with_credits(reader, here, header, destination, first))
 }
 
-/// A message with a header, and with the last of its credits for `destination` from number `first` on, if shard `here` stores any.
+/// A message with a header, and with the last of its credits for `destination` from number `first`
+/// on, if shard `here` stores any.
 fn with_credits(
     reader: &dyn Reader,
     here: ShardAddress,
@@ -386,8 +489,11 @@ fn with_credits(
     destination: ShardAddress,
     first: u64,
 ) -> Message {
-    let rows = rows_of(here, header.header.shard, destination).zip(header.changes.with(destination));
-    match rows.and_then(|((column, peer), change)| stored::stretch(reader, column, peer, first, change.sent.count)) {
+    let rows =
+        rows_of(here, header.header.shard, destination).zip(header.changes.with(destination));
+    match rows.and_then(|((column, peer), change)| {
+        stored::stretch(reader, column, peer, first, change.sent.count)
+    }) {
         Some(parcels) => Message::Credits(Box::new(CreditBundle { header, destination, parcels })),
         None => Message::Header(Box::new(header)),
     }

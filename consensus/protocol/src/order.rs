@@ -1,4 +1,5 @@
-//! The ordered log of operations on shared objects: one sequencer per shard, replaced by the epoch cut (protocol.md 9).
+//! The ordered log of operations on shared objects: one sequencer per shard, replaced by the epoch
+//! cut (protocol.md 9).
 //!
 //! | file | holds |
 //! | --- | --- |
@@ -76,7 +77,8 @@ pub(crate) struct Order {
     pool: Pool,
     shares: Shares,
     delays: Delays,
-    /// The newest cut, and whether this replica voted, when it last looked for tasks that a cut has made due.
+    /// The newest cut, and whether this replica voted, when it last looked for tasks that a cut has
+    /// made due.
     watched: Option<(Epoch, bool)>,
     pace: Pace,
     /// Operations of this replica's clients that others have not been sent.
@@ -87,7 +89,8 @@ pub(crate) struct Order {
     newest: Option<LogCertificate>,
     /// The newest vote of each other member.
     seen: BTreeMap<ReplicaIndex, LogVote>,
-    /// When this replica executed the cut that appointed the sequencer, and when an entry last became final or ran here.
+    /// When this replica executed the cut that appointed the sequencer, and when an entry last
+    /// became final or ran here.
     appointed_at: u64,
     final_at: u64,
     /// Operations have come, and [`Timer::Order`] is due.
@@ -155,7 +158,8 @@ impl Order {
         self.look(cx);
     }
 
-    /// The next committee has taken over. The closing cut has ended the term, and the new sequencer's time counts from now.
+    /// The next committee has taken over. The closing cut has ended the term, and the new
+    /// sequencer's time counts from now.
     pub(crate) fn begin_committee(&mut self, cx: &Cx<'_>) {
         self.log = Log::new(&cx.id.committee, cx.me().replica, *self.log.cut());
         self.seen.clear();
@@ -172,19 +176,25 @@ impl Order {
         self.delays.waiting_since(self.pool.waiting_since(entry_time(cx)))
     }
 
-    /// Whether this replica wants another sequencer now. After an announcement everybody does: the change holds from the end of a term on.
+    /// Whether this replica wants another sequencer now. After an announcement everybody does: the
+    /// change holds from the end of a term on.
     pub(crate) fn suspects(&self, cx: &Cx<'_>, epoch: &EpochState) -> bool {
         let suspecting = epoch.reports.values().filter(|report| report.doubt).count();
         let Order { appointed_at, final_at, .. } = *self;
-        let progress = Progress { appointed_at, final_at, waiting_since: self.waiting_since(cx), suspecting };
-        let is_late =
-            || suspects_from(&self.log, &progress, cx.round_trip()).is_some_and(|from| from <= self.caught_up_at(cx));
-        // A sequencer that has signed two chains can keep one replica busy with replacing entries, while the others see nothing wrong.
+        let progress =
+            Progress { appointed_at, final_at, waiting_since: self.waiting_since(cx), suspecting };
+        let is_late = || {
+            suspects_from(&self.log, &progress, cx.round_trip())
+                .is_some_and(|from| from <= self.caught_up_at(cx))
+        };
+        // A sequencer that has signed two chains can keep one replica busy with replacing entries,
+        // while the others see nothing wrong.
         let has_equivocated = cx.misbehaviour.contains(&(self.log.cut().sequencer, TWO_ENTRIES));
         epoch.announced.is_some() || has_equivocated || is_late()
     }
 
-    /// What this replica lacks of the log: what the cut under way names, or what others may have while nothing goes on here.
+    /// What this replica lacks of the log: what the cut under way names, or what others may have
+    /// while nothing goes on here.
     pub(crate) fn missing(
         &self,
         cx: &Cx<'_>,
@@ -193,7 +203,8 @@ impl Order {
     ) {
         let (ready, last) = (self.log.ready(), self.log.last_final());
         let is_open = self.waiting_since(cx).is_some() || self.log.end().position > last.position;
-        let is_idle = self.caught_up_at(cx) >= self.final_at.saturating_add(cx.wait_us(Wait::Resend));
+        let is_idle =
+            self.caught_up_at(cx) >= self.final_at.saturating_add(cx.wait_us(Wait::Resend));
         let is_stalled = is_open && is_idle && !self.log.is_sequencer();
         let is_awaited = self.awaited.0 > ready.position && cx.now < self.awaited.1;
         let has_room = || !self.is_running() || !self.is_full(cx);
@@ -205,7 +216,8 @@ impl Order {
 
     /// Answers a request for the log.
     pub(crate) fn answer(&self, cx: &mut Cx<'_>, from: NodeId, term: Epoch, position: u64) {
-        let known = self.log.fixed().into_iter().chain(&self.newest).filter(|known| known.term == term);
+        let known =
+            self.log.fixed().into_iter().chain(&self.newest).filter(|known| known.term == term);
         for certificate in known.cloned().collect::<Vec<_>>() {
             cx.send(from, Message::LogCertificate(Box::new(certificate)));
         }
@@ -214,8 +226,9 @@ impl Order {
             let point = Link::of(&entry.signed.header).point;
             let votes = stored::log_votes(cx.reader, term, point.position);
             cx.send(from, Message::Entry(Box::new(entry), None));
-            for vote in
-                votes.into_iter().filter(|vote| point.position > self.log.cut().end.position && vote.point == point)
+            for vote in votes
+                .into_iter()
+                .filter(|vote| point.position > self.log.cut().end.position && vote.point == point)
             {
                 cx.send(from, Message::LogVote(Box::new(vote)));
             }

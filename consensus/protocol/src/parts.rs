@@ -45,7 +45,8 @@ impl Parts {
         for report in stored::reports(cx.reader, self.epoch.current()) {
             self.certify.freeze(&report);
         }
-        // What follows from the store is durable already. Only what it asks for is new, and timers ask again.
+        // What follows from the store is durable already. Only what it asks for is new, and timers
+        // ask again.
         self.certify.settle(cx);
         cx.ask_within(0);
         schedule(cx);
@@ -58,7 +59,11 @@ impl Parts {
             let (reader, certify) = (cx.reader, &self.certify);
             self.fetcher.drop_hints(cx.now, |digest| certify.lacks(reader, digest));
             let missing = self.missing(cx);
-            self.fetcher.ask(cx, missing, self.epoch.decision.as_ref().map(|decision| &decision.value));
+            self.fetcher.ask(
+                cx,
+                missing,
+                self.epoch.decision.as_ref().map(|decision| &decision.value),
+            );
         }
     }
 
@@ -74,8 +79,12 @@ impl Parts {
         }
         self.links.missing(cx, &self.epoch.named_sources(cx), &mut missing);
         if let Some(holder) = self.epoch.holder() {
-            let named =
-                |ask: &Ask| matches!(ask, Ask::Batch(_) | Ask::Log(..) | Ask::Credits { .. } | Ask::Chain { .. });
+            let named = |ask: &Ask| {
+                matches!(
+                    ask,
+                    Ask::Batch(_) | Ask::Log(..) | Ask::Credits { .. } | Ask::Chain { .. }
+                )
+            };
             missing.iter_mut().filter(|(ask, _)| named(ask)).for_each(|(_, by)| *by = Some(holder));
         }
         missing.extend(self.fetcher.hinted());
@@ -90,19 +99,24 @@ impl Parts {
         match ask {
             Ask::Credits { source, destination, first } => {
                 if destination == from.shard
-                    && let Some(credits) = crate::links::credits_for(cx.reader, here, (source, destination), first)
+                    && let Some(credits) =
+                        crate::links::credits_for(cx.reader, here, (source, destination), first)
                 {
                     cx.send(from, credits);
                 }
             }
             Ask::Chain { source, first, count } => {
-                if let Some(part) = crate::links::chain_part(cx.reader, here, (source, from.shard), first, count) {
+                if let Some(part) =
+                    crate::links::chain_part(cx.reader, here, (source, from.shard), first, count)
+                {
                     cx.send(from, part);
                 }
             }
             Ask::Consumed { by, of, sent } => self.links.on_consumed(cx, from, by, of, sent),
             Ask::HandOvers(known) => {
-                stored::hand_overs_for(cx.reader, &known).into_iter().for_each(|message| cx.send(from, message));
+                stored::hand_overs_for(cx.reader, &known)
+                    .into_iter()
+                    .for_each(|message| cx.send(from, message));
             }
             _ if from.shard != here => {}
             Ask::Time(asked_us) => cx.send(from, Message::Time(Time { asked_us, now_us: cx.now })),
@@ -134,17 +148,25 @@ impl Parts {
                     }
                 }
             }
-            // Members of a later committee that wait for this replica's answer send nothing else by which it could hear of them.
-            Ask::RecordsIn(named) if cx.id.succession.committees().all(|known| known.digest() != named) => {
+            // Members of a later committee that wait for this replica's answer send nothing else by
+            // which it could hear of them.
+            Ask::RecordsIn(named)
+                if cx.id.succession.committees().all(|known| known.digest() != named) =>
+            {
                 cx.send(from, Message::Ask(cx.id.ask_hand_overs()));
             }
-            Ask::Records | Ask::RecordsIn(_) if ask != cx.id.ask_records() || cx.me().is_follower() => {}
+            Ask::Records | Ask::RecordsIn(_)
+                if ask != cx.id.ask_records() || cx.me().is_follower() => {}
             Ask::Records | Ask::RecordsIn(_) => {
                 let records = self.records_of(cx, from.replica);
                 cx.send(from, Message::Records(Box::new(records)));
-                // Evidence is sent once, and whoever asks has been away. What needs the cut of its time to be checked is of no use by now.
+                // Evidence is sent once, and whoever asks has been away. What needs the cut of its
+                // time to be checked is of no use by now.
                 for (evidence, by) in stored::evidence(cx.reader) {
-                    if by != from.replica && !evidence.needs_cut() && evidence.is_of(&cx.id.committee) {
+                    if by != from.replica
+                        && !evidence.needs_cut()
+                        && evidence.is_of(&cx.id.committee)
+                    {
                         cx.send(from, Message::Evidence(Box::new(evidence)));
                     }
                 }
@@ -164,9 +186,11 @@ impl Parts {
             Evidence::Headers(pair) => pair.first().map(|first| first.signature.replica),
             Evidence::CutVotes(pair) => pair.first().map(|first| first.replica),
             Evidence::Omission(omission) => {
-                // Valid only if neither the cut that the report extends nor a void passed the slot: known here for the newest cut only.
+                // Valid only if neither the cut that the report extends nor a void passed the slot:
+                // known here for the newest cut only.
                 let slot = omission.payment.payment.slot();
-                let is_known = omission.report.base == self.epoch.base && slot.seq >= cx.ledger.cut_seq(&slot.payer);
+                let is_known = omission.report.base == self.epoch.base
+                    && slot.seq >= cx.ledger.cut_seq(&slot.payer);
                 is_known.then_some(omission.report.replica)
             }
             Evidence::BadPayment(bad) => Some(bad.batch.header.gateway),

@@ -1,7 +1,9 @@
-//! Compares this replica's wall clock with those of its committee (protocol.md 5.5, rule clock-first).
+//! Compares this replica's wall clock with those of its committee (protocol.md 5.5, rule
+//! clock-first).
 //!
-//! A replica with a wrong clock would sign stamps that the others refuse, and could not take them back. So it signs nothing until q − 1 peers
-//! have a clock near its own. It compares again every ten seconds, and at once if its clock may have jumped.
+//! A replica with a wrong clock would sign stamps that the others refuse, and could not take them
+//! back. So it signs nothing until q − 1 peers have a clock near its own. It compares again every
+//! ten seconds, and at once if its clock may have jumped.
 
 use crate::planted::{Bug, planted};
 use smt_types::clock::MAX_DRIFT_US;
@@ -18,7 +20,8 @@ const MEASURE_US: u64 = 1_000_000;
 /// The same for a follower that has too few answers.
 const FOLLOWER_RETRY_US: u64 = 2_000_000;
 
-/// A replica takes several steps a second. After a longer gap than this it was paused or its clock has jumped, and only peers can tell which.
+/// A replica takes several steps a second. After a longer gap than this it was paused or its clock
+/// has jumped, and only peers can tell which.
 const GAP_US: u64 = MAX_DRIFT_US / 2;
 
 /// Longest round trip of an answer that still says something about a clock, microseconds.
@@ -29,12 +32,14 @@ const ROUND_TRIP_US: u64 = 2 * MAX_DRIFT_US;
 pub struct ClockStatus {
     /// Whether enough peers have a clock near this one. If not, the replica signs nothing.
     pub is_confirmed: bool,
-    /// How far this clock is ahead of most others at least, in microseconds; negative if it is behind. `None` until a peer has answered.
+    /// How far this clock is ahead of most others at least, in microseconds; negative if it is
+    /// behind. `None` until a peer has answered.
     pub ahead_us: Option<i64>,
 }
 
 impl ClockStatus {
-    /// Whether the replica signs nothing because its peers disagree with its clock, rather than because they have not answered yet.
+    /// Whether the replica signs nothing because its peers disagree with its clock, rather than
+    /// because they have not answered yet.
     #[must_use]
     pub fn is_wrong(&self) -> bool {
         !self.is_confirmed && self.ahead_us.is_some_and(|ahead| !is_near(ahead))
@@ -93,39 +98,61 @@ impl PeerClocks {
 
     /// The median difference; of two, the smaller one.
     fn median(&self, with_own: bool) -> Option<i64> {
-        let mut all: Vec<i64> = self.ahead_us.values().copied().chain(with_own.then_some(0)).collect();
+        let mut all: Vec<i64> =
+            self.ahead_us.values().copied().chain(with_own.then_some(0)).collect();
         all.sort_unstable();
         let middle = [all.get(all.len().saturating_sub(1) / 2), all.get(all.len() / 2)];
         middle.into_iter().flatten().copied().min_by_key(|ahead| ahead.unsigned_abs())
     }
 
     /// Counts an answer. Returns whether it was of use.
-    pub(crate) fn take(&mut self, now: u64, me: NodeId, committee: &Committee, from: ReplicaIndex, time: Time) -> bool {
+    pub(crate) fn take(
+        &mut self,
+        now: u64,
+        me: NodeId,
+        committee: &Committee,
+        from: ReplicaIndex,
+        time: Time,
+    ) -> bool {
         let Time { asked_us, now_us } = time;
-        if !(self.since.max(now.saturating_sub(ROUND_TRIP_US))..=now).contains(&asked_us) || !committee.has(from) {
+        if !(self.since.max(now.saturating_sub(ROUND_TRIP_US))..=now).contains(&asked_us)
+            || !committee.has(from)
+        {
             return false;
         }
-        // The peer read its clock between our request and now. Taking the nearest such moment, no delay makes a clock look wrong.
+        // The peer read its clock between our request and now. Taking the nearest such moment, no
+        // delay makes a clock look wrong.
         let ours = now_us.clamp(asked_us, now);
         let distance = i64::try_from(ours.abs_diff(now_us)).unwrap_or(i64::MAX);
-        self.ahead_us.insert(from, if ours > now_us { distance } else { distance.saturating_neg() });
+        self.ahead_us
+            .insert(from, if ours > now_us { distance } else { distance.saturating_neg() });
         let near = self.ahead_us.values().filter(|ahead| is_near(**ahead)).count();
         if near.saturating_add(1) >= committee.quorum() {
             self.status.is_confirmed = true;
-        } else if self.ahead_us.len().saturating_sub(near) > committee.size().saturating_sub(committee.quorum()) {
+        } else if self.ahead_us.len().saturating_sub(near)
+            > committee.size().saturating_sub(committee.quorum())
+        {
             // More than the faulty replicas: they alone cannot make a replica pause.
             self.status.is_confirmed = false;
         }
-        // One wrong peer must not make this clock look wrong. But a member that waits for its peers has no say itself, nor has a follower
-        // that reaches only one.
+        // One wrong peer must not make this clock look wrong. But a member that waits for its peers
+        // has no say itself, nor has a follower that reaches only one.
         let has_say = self.status.is_confirmed || (me.is_follower() && self.ahead_us.len() > 1);
         self.status.ahead_us = self.median(has_say);
         true
     }
 
-    /// Whether to compare again now. `retry_us` is the pause of a member whose clock is not confirmed.
-    pub(crate) fn begin_comparison(&mut self, now: u64, me: NodeId, retry_us: u64, may_be_far: bool) -> bool {
-        // A follower signs nothing. It needs the time only to judge the age of cuts, and may reach few members.
+    /// Whether to compare again now. `retry_us` is the pause of a member whose clock is not
+    /// confirmed.
+    pub(crate) fn begin_comparison(
+        &mut self,
+        now: u64,
+        me: NodeId,
+        retry_us: u64,
+        may_be_far: bool,
+    ) -> bool {
+        // A follower signs nothing. It needs the time only to judge the age of cuts, and may reach
+        // few members.
         let pause = match me.is_follower() {
             true if self.ahead_us.len() > 1 => COMPARE_US,
             true => FOLLOWER_RETRY_US,

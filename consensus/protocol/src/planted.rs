@@ -1,7 +1,7 @@
 //! Planted bugs: the simulator must catch every one of them.
 //!
-//! In a release build [`planted`] is the constant `false`, so the compiler removes the bugs. In the development profile, a test can switch on
-//! one bug at a time for its thread. The node never does.
+//! In a release build [`planted`] is the constant `false`, so the compiler removes the bugs. In the
+//! development profile, a test can switch on one bug at a time for its thread. The node never does.
 
 use std::cell::Cell;
 
@@ -18,7 +18,8 @@ pub enum Bug {
     AndInsteadOfCount,
     /// Votes are counted per batch: q votes certify every payment that anyone accepted.
     CountVotesPerBatch,
-    /// The cut is a union of batch numbers instead of bits: every replica takes what it holds as certified up to the highest number.
+    /// The cut is a union of batch numbers instead of bits: every replica takes what it holds as
+    /// certified up to the highest number.
     UnionByCounts,
     /// A certified debit is applied before its funding.
     NegativeIntermediates,
@@ -88,13 +89,15 @@ pub enum Bug {
     SignWithWrongClock,
     /// Progress: a stamp may be seconds above the newest cut, however far ahead that is.
     MovingClockLimit,
-    /// Progress: the proposer takes the first q reports, although later ones would make a quorum of suspicions.
+    /// Progress: the proposer takes the first q reports, although later ones would make a quorum of
+    /// suspicions.
     FirstQuorumDecides,
     /// Progress: a replica prepares a cut without storing the proof that its log is fixed.
     PrepareWithoutProof,
     /// Progress: entries of other terms use up the size of an answer.
     CountDroppedEntries,
-    /// Progress: an operation behind an expired one counts as waiting, and suspicions bring about cuts without a pace.
+    /// Progress: an operation behind an expired one counts as waiting, and suspicions bring about
+    /// cuts without a pace.
     StormOfCuts,
     /// Progress: a replica waits out every view in silence.
     LongBackOff,
@@ -124,11 +127,13 @@ pub enum Bug {
     AnnounceTwice,
     /// Seats, n ≥ 4: the replaced seat has no say in the closing epoch.
     LeaveOutOfNine,
-    /// Seats: the header after a closing one may be stamped in the same round, so that global cuts skip the closing one.
+    /// Seats: the header after a closing one may be stamped in the same round, so that global cuts
+    /// skip the closing one.
     SkipClosingHeader,
     /// A store signs for a key that had its seat before the store first ran with it.
     VoteFromAbsentState,
-    /// A replica retires for an applied record that went with its newest deletion, or that it has signed again since.
+    /// A replica retires for an applied record that went with its newest deletion, or that it has
+    /// signed again since.
     RetireForDeletedRecord,
 }
 
@@ -164,7 +169,8 @@ impl Bug {
         Bug::BelieveOneReplica,
     ];
 
-    /// Those that stop or slow a shard and break nothing else. Simulated networks catch them too, some only after many seeds.
+    /// Those that stop or slow a shard and break nothing else. Simulated networks catch them too,
+    /// some only after many seeds.
     pub const PROGRESS: [Bug; 8] = [
         Bug::JoinUncheckedStamp,
         Bug::SignWithWrongClock,

@@ -1,4 +1,5 @@
-//! What the core asks of the world behind it: a [`Ledger`] for balances and cuts, a [`Reader`] for what is durable.
+//! What the core asks of the world behind it: a [`Ledger`] for balances and cuts, a [`Reader`] for
+//! what is durable.
 
 use crate::budget::{Budget, Share, Used};
 use crate::routes::Routes;
@@ -10,8 +11,8 @@ use smt_types::header::LinkChanges;
 use smt_types::log::{Entry, Item, position_of};
 use smt_types::operation::{Notes, Outcome};
 use smt_types::{
-    Address, Amount, Budgets, CutValue, Digest, Epoch, LaneId, OperationId, Payment, PaymentId, Rules, Seq,
-    ShardAddress, SignedPayment, Slot,
+    Address, Amount, Budgets, CutValue, Digest, Epoch, LaneId, OperationId, Payment, PaymentId,
+    Rules, Seq, ShardAddress, SignedPayment, Slot,
 };
 use std::any::Any;
 use std::sync::Arc;
@@ -30,18 +31,22 @@ macro_rules! columns {
 }
 
 columns! {
-/// Where a durable record belongs. The number is the first byte of its key on disk: it never changes and is never used again for something
-/// else. 0 and 255 stay free, so that every column has a key before and behind it.
+/// Where a durable record belongs. The number is the first byte of its key on disk: it never
+/// changes and is never used again for something else. 0 and 255 stay free, so that every column
+/// has a key before and behind it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Column {
     /// header digest → (batch, own vote if any).
     Batch = 1,
-    /// (first epoch of the committee, gateway, number) big endian → header digest. Without the number → the highest one that is deleted.
+    /// (first epoch of the committee, gateway, number) big endian → header digest. Without the
+    /// number → the highest one that is deleted.
     Number = 2,
-    /// header digest → whether the batch is in the window, and not only a guest: batches not forgotten yet.
+    /// header digest → whether the batch is in the window, and not only a guest: batches not
+    /// forgotten yet.
     Live = 3,
-    /// header digest → certificate: all votes known. header digest ‖ index → certificate that proves more.
+    /// header digest → certificate: all votes known. header digest ‖ index → certificate that
+    /// proves more.
     Certificate = 4,
     /// (header digest, replica) → applied record, the largest known.
     Applied = 5,
@@ -59,9 +64,11 @@ pub enum Column {
     OwnHeader = 11,
     /// (shard level, shard index, epoch) big endian → certified header.
     Header = 12,
-    /// (source shard, number of its last credit) big endian → a parcel that is not consumed yet, or is kept for peers and histories.
+    /// (source shard, number of its last credit) big endian → a parcel that is not consumed yet, or
+    /// is kept for peers and histories.
     Inbox = 13,
-    /// source shard → (count up to which all credits are stored, epoch of the header with that count).
+    /// source shard → (count up to which all credits are stored, epoch of the header with that
+    /// count).
     InboxTip = 14,
     /// evidence id → (evidence, the replica it is against).
     Evidence = 15,
@@ -71,22 +78,27 @@ pub enum Column {
     Other = 17,
     /// empty key → the newest own proposal.
     Proposal = 18,
-    /// The replica's ed25519 key, or nothing for a key of genesis → why that key has stopped voting for good.
+    /// The replica's ed25519 key, or nothing for a key of genesis → why that key has stopped voting
+    /// for good.
     Retired = 19,
     /// replica → its newest cut vote in a decided cut; of this replica, the newest it has cast.
     Seen = 23,
-    /// `pruned` → first epoch not deleted; `gap`, epoch of a fetched state → epoch of the newest cut before it; `fetched` → the
-    /// position of the log in the newest such state; `held`, a replica's key → when this store first ran with that key;
-    /// `histories` → the epoch after the newest cut whose rows of `History` were left out.
+    /// `pruned` → first epoch not deleted; `gap`, epoch of a fetched state → epoch of the newest
+    /// cut before it; `fetched` → the position of the log in the newest such state; `held`, a
+    /// replica's key → when this store first ran with that key; `histories` → the epoch after the
+    /// newest cut whose rows of `History` were left out.
     Kept = 24,
-    /// (epoch big endian, header digest) → (gateway, number): batches forgotten with the cut of that epoch. (The highest
-    /// epoch, header digest) → the last such epoch: a batch can return as a guest and be forgotten again.
+    /// (epoch big endian, header digest) → (gateway, number): batches forgotten with the cut of
+    /// that epoch. (The highest epoch, header digest) → the last such epoch: a batch can return as
+    /// a guest and be forgotten again.
     Forgotten = 25,
     /// (shard level, shard index, closing epoch) big endian → hand-over. Never deleted.
     HandOver = 26,
-    /// (epoch big endian, payment id) → (): the rows of `Void` by epoch, so that they are found again to be deleted.
+    /// (epoch big endian, payment id) → (): the rows of `Void` by epoch, so that they are found
+    /// again to be deleted.
     Voided = 27,
-    /// (payer, seq big endian) → a payment that this replica has voted for, whose batch has left the window and whose slot no cut has passed.
+    /// (payer, seq big endian) → a payment that this replica has voted for, whose batch has left
+    /// the window and whose slot no cut has passed.
     Lock = 28,
     /// The ledger: number big endian → a row in the log of accounts.
     Account = 32,
@@ -102,28 +114,36 @@ pub enum Column {
     History = 37,
     /// credited payment id → (source, credit number, epoch of the consuming cut).
     Credited = 38,
-    /// epoch big endian → the payments of its cut whose rows in the three columns above are not all written.
+    /// epoch big endian → the payments of its cut whose rows in the three columns above are not all
+    /// written.
     Unindexed = 40,
-    /// payment id → (header digest, index, epoch): payments known at a slot that the cut of that epoch voided.
+    /// payment id → (header digest, index, epoch): payments known at a slot that the cut of that
+    /// epoch voided.
     Void = 41,
-    /// epoch big endian → the same as in `Unindexed`, once all its rows are written: so they are found again to be deleted.
+    /// epoch big endian → the same as in `Unindexed`, once all its rows are written: so they are
+    /// found again to be deleted.
     Indexed = 42,
-    /// The ledger: (height, index) big endian → hash of that complete subtree of the shard's history.
+    /// The ledger: (height, index) big endian → hash of that complete subtree of the shard's
+    /// history.
     HistoryNode = 43,
     /// (position, term) big endian → entry of the log.
     Entry = 44,
-    /// (position, term, phase) big endian → own vote for an entry. Empty key → the newest quorum of prepare votes behind an own commit vote.
+    /// (position, term, phase) big endian → own vote for an entry. Empty key → the newest quorum of
+    /// prepare votes behind an own commit vote.
     LogVote = 45,
-    /// operation id → (ordinal, outcome); operation id ‖ 1 → what its program has said, if anything.
+    /// operation id → (ordinal, outcome); operation id ‖ 1 → what its program has said, if
+    /// anything.
     Outcome = 46,
-    /// last position of the log in a cut, big endian → (epoch, first position, term); of cuts with new entries.
+    /// last position of the log in a cut, big endian → (epoch, first position, term); of cuts with
+    /// new entries.
     LogCut = 47,
     /// The ledger: object ‖ key → value at the newest cut.
     Object = 48,
-    /// (object, position big endian) → (): the entries of the log in which an operation of that object has run.
+    /// (object, position big endian) → (): the entries of the log in which an operation of that
+    /// object has run.
     ObjectLog = 49,
-    /// The ledger: epoch big endian → the parts of the state after that cut, and the root and count of its transaction trie. The row of genesis
-    /// or of a fetched state has only the parts.
+    /// The ledger: epoch big endian → the parts of the state after that cut, and the root and count
+    /// of its transaction trie. The row of genesis or of a fetched state has only the parts.
     Parts = 50,
     /// The ledger: as `Account`. Each fetched state changes sides between the two.
     SecondAccount = 56,
@@ -133,8 +153,8 @@ pub enum Column {
     Meta = 64,
     /// State of other parts of that node.
     Node = 65,
-    /// (8 bytes of an id or of an address's hash, epoch big endian) → (): the archived epochs in which they occur. Empty key → the epochs that
-    /// have such rows.
+    /// (8 bytes of an id or of an address's hash, epoch big endian) → (): the archived epochs in
+    /// which they occur. Empty key → the epochs that have such rows.
     Archived = 66,
 }
 }
@@ -154,8 +174,15 @@ pub struct Write {
 pub trait Reader {
     /// The value at a key.
     fn get(&self, column: Column, key: &[u8]) -> Option<Vec<u8>>;
-    /// Up to `limit` entries whose keys start with `prefix`, at or after `from`, in ascending key order.
-    fn range(&self, column: Column, prefix: &[u8], from: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)>;
+    /// Up to `limit` entries whose keys start with `prefix`, at or after `from`, in ascending key
+    /// order.
+    fn range(
+        &self,
+        column: Column,
+        prefix: &[u8],
+        from: &[u8],
+        limit: usize,
+    ) -> Vec<(Vec<u8>, Vec<u8>)>;
 }
 
 /// A payment whose hashes have been computed: its id, and its payer's address in the slot.
@@ -207,13 +234,15 @@ pub struct Joined {
 pub struct Arrivals {
     /// Payments that join with this cut, in (payer, seq) order.
     pub joined: Vec<Joined>,
-    /// What this shard's objects have sent and the history records, in the order of the log, and then the cut's own refusals.
+    /// What this shard's objects have sent and the history records, in the order of the log, and
+    /// then the cut's own refusals.
     pub paid: Vec<Credit>,
     /// The fee account and what it collects with this cut, unless that is nothing.
     pub fees: Option<(Address, Amount)>,
 }
 
-/// The credits of consumed parcels that end in shard `here`, each with its source and number. The shard passes the others on.
+/// The credits of consumed parcels that end in shard `here`, each with its source and number. The
+/// shard passes the others on.
 pub fn arrived(
     here: ShardAddress,
     consumed: &[(ShardAddress, Vec<Parcel>)],
@@ -224,7 +253,8 @@ pub fn arrived(
     all.filter(move |(_, _, credit)| here.contains(&credit.payee))
 }
 
-/// The credits that the history of shard `here` records with the cut of `epoch`. `paid` and `fees` are those of its [`Arrivals`].
+/// The credits that the history of shard `here` records with the cut of `epoch`. `paid` and `fees`
+/// are those of its [`Arrivals`].
 #[must_use]
 pub fn recorded(
     here: ShardAddress,
@@ -233,14 +263,19 @@ pub fn recorded(
     paid: &[Credit],
     fees: Option<(Address, Amount)>,
 ) -> Vec<Credit> {
-    let credited = arrived(here, consumed).map(|(_, _, credit)| credit).filter(|credit| credit.is_recorded());
-    credited.chain(paid).cloned().chain(fees.map(|(account, sum)| Credit::of_fees(account, epoch, sum))).collect()
+    let credited =
+        arrived(here, consumed).map(|(_, _, credit)| credit).filter(|credit| credit.is_recorded());
+    credited
+        .chain(paid)
+        .cloned()
+        .chain(fees.map(|(account, sum)| Credit::of_fees(account, epoch, sum)))
+        .collect()
 }
 
 /// The order in which account histories and archives list the credits of one cut.
 ///
-/// The history commits only to the set of these credits. So their order has to follow from the credits themselves, or a reader of an archive
-/// could not verify it.
+/// The history commits only to the set of these credits. So their order has to follow from the
+/// credits themselves, or a reader of an archive could not verify it.
 #[must_use]
 pub fn history_order(one: &Credit, other: &Credit) -> std::cmp::Ordering {
     let key = |credit: &Credit| (credit.payer, credit.seq, credit.payment);
@@ -259,8 +294,9 @@ pub struct Snapshot {
     pub levels: SierpinskiClock,
     /// Changed links.
     pub changes: LinkChanges,
-    /// Payments that had been applied here and fell out of the live state with this cut, ascending: their slots were voided, or
-    /// kept by another payment. Empty as long as nobody signs two payments at one seq.
+    /// Payments that had been applied here and fell out of the live state with this cut, ascending:
+    /// their slots were voided, or kept by another payment. Empty as long as nobody signs two
+    /// payments at one seq.
     pub displaced: Vec<(Slot, PaymentId)>,
 }
 
@@ -280,7 +316,8 @@ pub struct Ran {
 /// What came of an entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Executed {
-    /// The operations that have run. Those that were not in turn have changed nothing and are left out.
+    /// The operations that have run. Those that were not in turn have changed nothing and are left
+    /// out.
     pub ran: Vec<Ran>,
     /// What each item has used.
     pub used: Vec<Used>,
@@ -289,7 +326,9 @@ pub struct Executed {
 impl Executed {
     /// The operations that have run, each with its item in the `entry` that this came of.
     pub fn with_items<'a>(&'a self, entry: &'a Entry) -> impl Iterator<Item = (&'a Ran, &'a Item)> {
-        self.ran.iter().filter_map(|ran| Some((ran, entry.items.get(usize::from(position_of(ran.ordinal).1))?)))
+        self.ran.iter().filter_map(|ran| {
+            Some((ran, entry.items.get(usize::from(position_of(ran.ordinal).1))?))
+        })
     }
 }
 
@@ -298,8 +337,8 @@ pub type ObjectChanges = Arc<dyn Any + Send + Sync>;
 
 /// A copy of a shard's live objects, which any thread can run entries on.
 pub trait Runner: Send + Sync {
-    /// Runs the first of the log's next `entries`, and further ones until they have done some milliseconds' work. The cuts that the entries
-    /// deliver must have been executed.
+    /// Runs the first of the log's next `entries`, and further ones until they have done some
+    /// milliseconds' work. The cuts that the entries deliver must have been executed.
     fn run(&self, entries: &[Arc<Entry>]) -> (Vec<Executed>, ObjectChanges);
 }
 
@@ -308,7 +347,8 @@ pub trait Runner: Send + Sync {
 pub struct LaneState {
     /// The seq that runs next.
     pub next: Seq,
-    /// The log's time at which the lane is forgotten and `next` is 0 again, microseconds. `u64::MAX` if `next` is 0 already.
+    /// The log's time at which the lane is forgotten and `next` is 0 again, microseconds.
+    /// `u64::MAX` if `next` is 0 already.
     pub until_us: u64,
     /// Whether the object takes operations. During an upgrade it does not.
     pub is_open: bool,
@@ -323,7 +363,8 @@ pub struct Unpaid {
     pub wait_us: Option<u64>,
 }
 
-/// Work for the log that no client asks for: a delivery, a call from an object's queue, or the next step of an upgrade.
+/// Work for the log that no client asks for: a delivery, a call from an object's queue, or the next
+/// step of an upgrade.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Task {
     /// From when on it can be done, microseconds since 1970.
@@ -390,24 +431,27 @@ pub trait Ledger {
     /// The live account, or `None` if the address has never been paid.
     fn account(&self, address: &Address) -> Option<LiveAccount>;
 
-    /// A hint that these accounts are about to be used, see [`Table::prefetch`](crate::table::Table::prefetch). Changes nothing.
+    /// A hint that these accounts are about to be used, see
+    /// [`Table::prefetch`](crate::table::Table::prefetch). Changes nothing.
     fn prefetch(&self, addresses: &[Address]);
 
-    /// Applies a certified payment to the live state: debits the payer. The payee is credited by [`Ledger::credit`].
+    /// Applies a certified payment to the live state: debits the payer. The payee is credited by
+    /// [`Ledger::credit`].
     ///
     /// # Errors
     /// [`ApplyError`] if it is not the payer's next or not funded; nothing is changed then.
     fn apply(&mut self, payment: Known<'_>) -> Result<(), ApplyError>;
 
-    /// Credits the payee, if it lives here, of a payment that has been applied and is final. Once for each payment, and never
-    /// for one that a cut holds: the cut has credited it.
+    /// Credits the payee, if it lives here, of a payment that has been applied and is final. Once
+    /// for each payment, and never for one that a cut holds: the cut has credited it.
     fn credit(&mut self, payment: Known<'_>);
 
     /// Next seq of the payer at the newest cut: every slot below is in a cut or void.
     fn cut_seq(&self, payer: &Address) -> Seq;
 
-    /// Checks whether `payments` could join the newest cut together with `credits`, changing nothing. What is worked out
-    /// may be kept for [`Ledger::begin_cut`]: a cut is checked when it is proposed and prepared, and is the same when decided.
+    /// Checks whether `payments` could join the newest cut together with `credits`, changing
+    /// nothing. What is worked out may be kept for [`Ledger::begin_cut`]: a cut is checked when it
+    /// is proposed and prepared, and is the same when decided.
     ///
     /// # Errors
     /// [`CutError`] naming the first fault.
@@ -418,9 +462,10 @@ pub trait Ledger {
         credits: &[(ShardAddress, Vec<Parcel>)],
     ) -> Result<(), CutError>;
 
-    /// Begins to execute a cut: `payments` (any order, repetitions and already joined ones allowed) and the consumed
-    /// `credits` (the parcels of each source, from its cursor on) join. [`Ledger::continue_cut`] does the work. Until it is
-    /// done, the newest cut is the one before. `slice`: accounts and payments to be hashed at a time.
+    /// Begins to execute a cut: `payments` (any order, repetitions and already joined ones allowed)
+    /// and the consumed `credits` (the parcels of each source, from its cursor on) join.
+    /// [`Ledger::continue_cut`] does the work. Until it is done, the newest cut is the one before.
+    /// `slice`: accounts and payments to be hashed at a time.
     ///
     /// # Errors
     /// [`CutError`]; nothing is begun then.
@@ -432,9 +477,9 @@ pub trait Ledger {
         slice: usize,
     ) -> Result<Arrivals, CutError>;
 
-    /// Goes on with the cut that was begun, for some milliseconds. `None` if there is more to do. With the last call all
-    /// of the cut takes effect: payments that the live state lacks are applied to it too, credits first, and durable
-    /// changes go to `writes`.
+    /// Goes on with the cut that was begun, for some milliseconds. `None` if there is more to do.
+    /// With the last call all of the cut takes effect: payments that the live state lacks are
+    /// applied to it too, credits first, and durable changes go to `writes`.
     fn continue_cut(&mut self, writes: &mut Vec<Write>) -> Option<Snapshot>;
 
     /// Executes a cut at once.
@@ -465,7 +510,8 @@ pub trait Ledger {
     /// The rules after the newest cut.
     fn rules(&self) -> Rules;
 
-    /// Makes `rules` hold after the cut that has been begun. No entry of the log may have been run beyond that cut.
+    /// Makes `rules` hold after the cut that has been begun. No entry of the log may have been run
+    /// beyond that cut.
     fn change_rules(&mut self, rules: Rules);
 
     /// All channels at the newest cut.
@@ -483,7 +529,8 @@ pub trait Ledger {
     /// A lane in the live state. `None` if the shard has no such object.
     fn lane(&self, lane: &LaneId) -> Option<LaneState>;
 
-    /// The seq that runs next in a lane. A lane outlasts its object, so this also tells what has run at one that has been removed.
+    /// The seq that runs next in a lane. A lane outlasts its object, so this also tells what has
+    /// run at one that has been removed.
     fn next_seq(&self, lane: &LaneId) -> Seq;
 
     /// The log's time: that of the last entry that has been run, microseconds.
@@ -492,11 +539,12 @@ pub trait Ledger {
     /// Position of the last entry of the log that has been run.
     fn ran(&self) -> u64;
 
-    /// What can be done at `time_us`: the oldest delivery, the next step of up to `limit` upgrades, and the first call of up to `limit` objects,
-    /// those first whose turn came first.
+    /// What can be done at `time_us`: the oldest delivery, the next step of up to `limit` upgrades,
+    /// and the first call of up to `limit` objects, those first whose turn came first.
     fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task>;
 
-    /// The item of such a task and those that can follow it in the same entry, up to `limit` in all.
+    /// The item of such a task and those that can follow it in the same entry, up to `limit` in
+    /// all.
     fn tasks_from(&self, first: &Item, time_us: u64, limit: usize) -> Vec<Item>;
 
     /// The buckets after the last entry that has been run.
@@ -508,7 +556,8 @@ pub trait Ledger {
     /// The rates of the buckets after the newest cut.
     fn budgets(&self) -> Budgets;
 
-    /// Makes `budgets` hold after the cut that has just been begun. No entry of the log may have been run beyond that cut.
+    /// Makes `budgets` hold after the cut that has just been begun. No entry of the log may have
+    /// been run beyond that cut.
     fn change_budgets(&mut self, budgets: Budgets);
 
     /// The share of the budget that the operations of a lane use.
@@ -517,13 +566,15 @@ pub trait Ledger {
     /// The weight of a holder's share; at least 1.
     fn units(&self, holder: &Address) -> u32;
 
-    /// Why the payer of a lane cannot cover the most that an operation may cost at `time_us`. `None` if it can, or if work is free.
+    /// Why the payer of a lane cannot cover the most that an operation may cost at `time_us`.
+    /// `None` if it can, or if work is free.
     fn unpaid(&self, lane: &LaneId, time_us: u64) -> Option<Unpaid>;
 
-    /// A copy of the live objects for the executor. They stay as they are until [`Ledger::return_objects`]:
-    /// what cuts bring for them meanwhile is added then.
+    /// A copy of the live objects for the executor. They stay as they are until
+    /// [`Ledger::return_objects`]: what cuts bring for them meanwhile is added then.
     fn lend_objects(&mut self) -> Arc<dyn Runner>;
 
-    /// Takes what entries have done to that copy. A cut takes the changes of the entries up to its end, all of which are back by then.
+    /// Takes what entries have done to that copy. A cut takes the changes of the entries up to its
+    /// end, all of which are back by then.
     fn return_objects(&mut self, changes: ObjectChanges);
 }

@@ -10,8 +10,8 @@ use crate::timeouts::RoundTrip;
 use smt_types::credit::Credit;
 use smt_types::message::NodeId;
 use smt_types::{
-    Address, Committee, Digest, Epoch, Lamport, LogHead, PaymentId, Reconfiguration, ReplicaIndex, Rules, ShardAddress,
-    SignedPayment, Slot, Succession,
+    Address, Committee, Digest, Epoch, Lamport, LogHead, PaymentId, Reconfiguration, ReplicaIndex,
+    Rules, ShardAddress, SignedPayment, Slot, Succession,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -50,13 +50,15 @@ impl<L: Ledger> Replica<L> {
         self.parts.epoch.announced.as_ref()
     }
 
-    /// Epoch and approvals of each seat's newest report in this committee, since this replica started.
+    /// Epoch and approvals of each seat's newest report in this committee, since this replica
+    /// started.
     #[must_use]
     pub fn reported(&self) -> &BTreeMap<ReplicaIndex, (Epoch, Vec<Reconfiguration>)> {
         &self.parts.epoch.reported
     }
 
-    /// When each seat last sent a signed report, in microseconds since 1970. It covers this committee, since this replica started.
+    /// When each seat last sent a signed report, in microseconds since 1970. It covers this
+    /// committee, since this replica started.
     #[must_use]
     pub fn signed_at(&self) -> &BTreeMap<ReplicaIndex, u64> {
         &self.parts.epoch.reported_at
@@ -103,7 +105,8 @@ impl<L: Ledger> Replica<L> {
         self.parts.epoch.shown.0.saturating_sub(self.parts.epoch.decided.0)
     }
 
-    /// Wall time of the newest decided cut, microseconds since 1970; that of the genesis header before the first.
+    /// Wall time of the newest decided cut, microseconds since 1970; that of the genesis header
+    /// before the first.
     #[must_use]
     pub fn cut_time_us(&self) -> u64 {
         self.clocks.cut_us()
@@ -121,10 +124,12 @@ impl<L: Ledger> Replica<L> {
         self.parts.links.remote_headers.consumed_by(peer)
     }
 
-    /// Each shard with which there is a channel, and the number of our credits that it is not known to have consumed.
+    /// Each shard with which there is a channel, and the number of our credits that it is not known
+    /// to have consumed.
     pub fn unacknowledged(&self) -> impl Iterator<Item = (ShardAddress, u64)> {
         let channels = self.ledger.channels().0.into_inner().into_iter();
-        channels.map(|link| (link.peer, link.sent.count.saturating_sub(self.consumed_by(link.peer))))
+        channels
+            .map(|link| (link.peer, link.sent.count.saturating_sub(self.consumed_by(link.peer))))
     }
 
     /// Payments in the gateway's queue.
@@ -166,7 +171,8 @@ impl<L: Ledger> Replica<L> {
         self.parts.certify.contested.len()
     }
 
-    /// Replicas of the shard against which there is evidence, each counted once for each kind of it.
+    /// Replicas of the shard against which there is evidence, each counted once for each kind of
+    /// it.
     #[must_use]
     pub fn misbehaviour(&self) -> usize {
         self.misbehaviour.len()
@@ -174,7 +180,10 @@ impl<L: Ledger> Replica<L> {
 
     /// Credits from other shards that are known and not consumed yet, for one payee.
     pub fn incoming<'a>(&'a self, payee: &'a Address) -> impl Iterator<Item = &'a Credit> + 'a {
-        self.parts.links.unconsumed().filter(move |credit| credit.payee == *payee && credit.has_money())
+        self.parts
+            .links
+            .unconsumed()
+            .filter(move |credit| credit.payee == *payee && credit.has_money())
     }
 
     /// This replica's Lamport clock.
@@ -203,7 +212,8 @@ impl<L: Ledger> Replica<L> {
         live.or_else(|| self.parts.certify.index.unindexed_at(slot))
     }
 
-    /// Payments of the queue and of the live batches. One pass through both, however many are asked for.
+    /// Payments of the queue and of the live batches. One pass through both, however many are asked
+    /// for.
     #[must_use]
     pub fn find_payments(&self, ids: &BTreeSet<PaymentId>) -> BTreeMap<PaymentId, Found> {
         let mut found: BTreeMap<PaymentId, (Found, bool)> = BTreeMap::new();
@@ -219,7 +229,8 @@ impl<L: Ledger> Replica<L> {
                 }
             }
         }
-        let mut found: BTreeMap<PaymentId, Found> = found.into_iter().map(|(id, (found, _))| (id, found)).collect();
+        let mut found: BTreeMap<PaymentId, Found> =
+            found.into_iter().map(|(id, (found, _))| (id, found)).collect();
         self.parts.certify.pool.for_each(|pending| {
             if !pending.in_batch && ids.contains(&pending.id) {
                 found.insert(pending.id, (pending.payment.clone(), None));
@@ -228,12 +239,16 @@ impl<L: Ledger> Replica<L> {
         found
     }
 
-    /// The batch of a live payment, the one where it is certified if there is one: (header digest, index).
+    /// The batch of a live payment, the one where it is certified if there is one: (header digest,
+    /// index).
     #[must_use]
     pub fn payment_position(&self, id: &PaymentId, slot: &Slot) -> Option<Position> {
         let entry = self.parts.certify.slots.get(slot)?;
         let any = || entry.positions.iter().find(|(other, _, _)| other == id);
-        self.parts.certify.certified_position(slot, id).or_else(|| any().map(|(_, digest, index)| (*digest, *index)))
+        self.parts
+            .certify
+            .certified_position(slot, id)
+            .or_else(|| any().map(|(_, digest, index)| (*digest, *index)))
     }
 
     /// How far a payment has come.
@@ -254,13 +269,15 @@ impl<L: Ledger> Replica<L> {
         self.parts.certify.index.joined_unindexed(id)
     }
 
-    /// The epoch whose cut credited a payment from another shard, if that cut is not indexed yet. For all others the store knows.
+    /// The epoch whose cut credited a payment from another shard, if that cut is not indexed yet.
+    /// For all others the store knows.
     #[must_use]
     pub fn credited_unindexed(&self, id: &PaymentId) -> Option<Epoch> {
         self.parts.certify.index.credited_unindexed(id)
     }
 
-    /// The newest epoch of which every payment can be found in histories. Reaches the newest cut some time after it.
+    /// The newest epoch of which every payment can be found in histories. Reaches the newest cut
+    /// some time after it.
     #[must_use]
     pub fn indexed(&self) -> Epoch {
         let open = self.parts.certify.index.first_unindexed();

@@ -1,5 +1,5 @@
-//! The certified headers of other shards (protocol.md 4.7). Those of this replica's triad arrive by gossip. All others arrive only when they
-//! change a channel between their shard and this one.
+//! The certified headers of other shards (protocol.md 4.7). Those of this replica's triad arrive by
+//! gossip. All others arrive only when they change a channel between their shard and this one.
 
 use crate::context::Cx;
 use crate::effect::Event;
@@ -19,8 +19,9 @@ pub(crate) struct RemoteHeaders {
 }
 
 impl RemoteHeaders {
-    /// Stores a certified header of another shard. Returns whether it was new. Very old ones are not stored, because anybody could fill the disk
-    /// with history. The exception is the newest one that lists the channels with this shard, which peers may request.
+    /// Stores a certified header of another shard. Returns whether it was new. Very old ones are
+    /// not stored, because anybody could fill the disk with history. The exception is the newest
+    /// one that lists the channels with this shard, which peers may request.
     pub(crate) fn take(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) -> bool {
         let (shard, epoch) = (certified.header.shard, certified.header.epoch);
         if let Some(known) = stored::header(cx.reader, shard, epoch) {
@@ -37,18 +38,24 @@ impl RemoteHeaders {
             remote.linked = remote.linked.max(epoch);
             remote.consumed = remote.consumed.max(change.received.count);
         }
-        let is_old = epoch.0.saturating_add(HEADERS_MIN) < remote.newest.0 && epoch != remote.linked;
+        let is_old =
+            epoch.0.saturating_add(HEADERS_MIN) < remote.newest.0 && epoch != remote.linked;
         let row = stored::put(Column::Other, stored::shard_key(shard), remote);
         if *remote != before {
             cx.write(row);
         }
         if !is_old {
-            cx.write(stored::put(Column::Header, stored::shard_number_key(shard, epoch.0), certified));
+            cx.write(stored::put(
+                Column::Header,
+                stored::shard_number_key(shard, epoch.0),
+                certified,
+            ));
         }
         !is_old
     }
 
-    /// Whether this replica has seen two certified headers of one epoch of a shard since its start. It then names no credits of that shard.
+    /// Whether this replica has seen two certified headers of one epoch of a shard since its start.
+    /// It then names no credits of that shard.
     pub(crate) fn is_forked(&self, shard: ShardAddress) -> bool {
         self.forked.contains(&shard)
     }

@@ -1,4 +1,5 @@
-//! One replica of one shard: what drives it calls [`Replica::step`], and does what the [`Effects`] say.
+//! One replica of one shard: what drives it calls [`Replica::step`], and does what the [`Effects`]
+//! say.
 //!
 //! Which message goes to which handler:
 //!
@@ -66,9 +67,11 @@ pub struct Replica<L> {
 }
 
 impl<L: Ledger> Replica<L> {
-    /// A replica with the state its store holds (an empty store: genesis). `ledger` must have been opened from the same store.
+    /// A replica with the state its store holds (an empty store: genesis). `ledger` must have been
+    /// opened from the same store.
     ///
-    /// It has the seat of `config` while the committee has the key of `signer` there, and follows the shard before and after.
+    /// It has the seat of `config` while the committee has the key of `signer` there, and follows
+    /// the shard before and after.
     ///
     /// `None` if the network has no such shard or the shard no such replica.
     #[must_use]
@@ -85,9 +88,11 @@ impl<L: Ledger> Replica<L> {
         if !first.has(seat.replica) && !seat.is_follower() {
             return None;
         }
-        let genesis = network.genesis_headers.get(usize::try_from(seat.shard.index()).ok()?)?.clone();
+        let genesis =
+            network.genesis_headers.get(usize::try_from(seat.shard.index()).ok()?)?.clone();
         let known = stored::succession(reader, &first);
-        let passed = known.hand_overs().filter(|hand_over| hand_over.header.epoch <= ledger.epoch());
+        let passed =
+            known.hand_overs().filter(|hand_over| hand_over.header.epoch <= ledger.epoch());
         let succession = Succession::restore(first, passed.cloned());
         let committee = succession.newest().clone();
         let (node, voting) = role(seat, &signer.key(), &committee, &known, reader);
@@ -98,11 +103,21 @@ impl<L: Ledger> Replica<L> {
             clocks: Clocks::new(node, genesis.dense.time_us, id.params.epoch_us),
             timers: Timers::default(),
             round_trips: RoundTrips::default(),
-            right: RightToVote { voting, clock, is_replaced: false, is_left_out: false, is_closing: false },
+            right: RightToVote {
+                voting,
+                clock,
+                is_replaced: false,
+                is_left_out: false,
+                is_closing: false,
+            },
             misbehaviour: BTreeSet::new(),
             parts: Parts {
                 certify: Certify::default(),
-                epoch: EpochState::genesis(genesis, VoteKeeper::new(&id.committee, node.replica), now),
+                epoch: EpochState::genesis(
+                    genesis,
+                    VoteKeeper::new(&id.committee, node.replica),
+                    now,
+                ),
                 links: Links::default(),
                 order: Order::new(&id, now),
                 fetcher: Fetcher::default(),
@@ -116,7 +131,8 @@ impl<L: Ledger> Replica<L> {
         Some(replica)
     }
 
-    /// The same replica once more, for whoever tries out how it would go on. Two that both signed would be a fork.
+    /// The same replica once more, for whoever tries out how it would go on. Two that both signed
+    /// would be a fork.
     #[must_use]
     pub fn copy(&self, signer: Box<dyn Signer>) -> Self
     where
@@ -144,14 +160,34 @@ impl<L: Ledger> Replica<L> {
     }
 
     /// The parts, and what they work with in this step.
-    fn split<'a>(&'a mut self, now: u64, reader: &'a dyn Reader, effects: &'a mut Effects) -> (&'a mut Parts, Cx<'a>) {
+    fn split<'a>(
+        &'a mut self,
+        now: u64,
+        reader: &'a dyn Reader,
+        effects: &'a mut Effects,
+    ) -> (&'a mut Parts, Cx<'a>) {
         let Replica { id, ledger, clocks, timers, round_trips, right, misbehaviour, parts } = self;
-        (parts, Cx { now, reader, effects, id, ledger, clocks, timers, round_trips, right, misbehaviour })
+        (
+            parts,
+            Cx {
+                now,
+                reader,
+                effects,
+                id,
+                ledger,
+                clocks,
+                timers,
+                round_trips,
+                right,
+                misbehaviour,
+            },
+        )
     }
 
     /// One transition. Equal state and equal input give equal effects.
     ///
-    /// `now`: the wall clock in microseconds since 1970. It may jump ahead. To set it back, start the replica again.
+    /// `now`: the wall clock in microseconds since 1970. It may jump ahead. To set it back, start
+    /// the replica again.
     pub fn step(&mut self, now: u64, input: Input, reader: &dyn Reader, effects: &mut Effects) {
         self.receive(now, input, reader, effects);
         let (parts, mut cx) = self.split(now, reader, effects);
@@ -160,14 +196,15 @@ impl<L: Ledger> Replica<L> {
             let Some(timer) = cx.timers.pop_due(now) else { return };
             on_timer(parts, &mut cx, timer);
             if timer == Timer::Forget {
-                // It has moved locks to the store, where only a later step can read them. No batch may be judged before that.
+                // It has moved locks to the store, where only a later step can read them. No batch
+                // may be judged before that.
                 return;
             }
         }
     }
 
-    /// A [step](Replica::step) that leaves all timers to the next one, for a driver that has more inputs at hand. Calls that it passes in
-    /// this way share a batch or an entry.
+    /// A [step](Replica::step) that leaves all timers to the next one, for a driver that has more
+    /// inputs at hand. Calls that it passes in this way share a batch or an entry.
     pub fn receive(&mut self, now: u64, input: Input, reader: &dyn Reader, effects: &mut Effects) {
         self.right.clock.step(now);
         if self.parts.epoch.is_closed(&self.id) {
@@ -192,7 +229,8 @@ impl<L: Ledger> Replica<L> {
         }
     }
 
-    /// Goes on in the next committee if the closing header is certified. At the beginning of a step: it reads all that earlier ones have written.
+    /// Goes on in the next committee if the closing header is certified. At the beginning of a
+    /// step: it reads all that earlier ones have written.
     fn change_committee(&mut self, now: u64, reader: &dyn Reader, effects: &mut Effects) {
         let (parts, mut cx) = self.split(now, reader, effects);
         let Some(succession) = parts.hand_over(&mut cx) else { return };
@@ -203,7 +241,8 @@ impl<L: Ledger> Replica<L> {
         let (node, voting) = role(id.seat, &id.signer.key(), &committee, known, reader);
         match voting {
             Voting::No(reason) if node != id.node => self.step_back(reason, effects),
-            // Who has stopped voting does not begin again. All others ask for their records: they may have been here before with another store.
+            // Who has stopped voting does not begin again. All others ask for their records: they
+            // may have been here before with another store.
             _ if node == id.node && matches!(self.right.voting, Voting::No(_)) => {}
             voting => self.right.voting = voting,
         }
@@ -219,14 +258,16 @@ impl<L: Ledger> Replica<L> {
         self.timers.next_at()
     }
 
-    /// Says whether the state of this replica is about to be replaced by that of a later cut. Until it is, the replica signs nothing and asks for
-    /// no cuts; what it is sent is kept for the time after.
+    /// Says whether the state of this replica is about to be replaced by that of a later cut. Until
+    /// it is, the replica signs nothing and asks for no cuts; what it is sent is kept for the time
+    /// after.
     pub fn expect_state(&mut self, is_expected: bool) {
         self.right.is_replaced = is_expected;
     }
 
-    /// Stops voting for as long as this process runs: another running node has this replica's key. Nothing is written. If the store is whole, the
-    /// replica may vote again once it is alone; if not, the records of its peers say so.
+    /// Stops voting for as long as this process runs: another running node has this replica's key.
+    /// Nothing is written. If the store is whole, the replica may vote again once it is alone; if
+    /// not, the records of its peers say so.
     pub fn step_back(&mut self, reason: String, effects: &mut Effects) {
         if self.right.step_back(&reason) {
             effects.out.push(Effect::Event(Event::NotVoting(reason)));
@@ -245,7 +286,8 @@ impl<L: Ledger> Replica<L> {
     }
 }
 
-/// What the holder of `key` is in `committee`, and whether it may ask for its right to vote. `known`: all committees known, later ones too.
+/// What the holder of `key` is in `committee`, and whether it may ask for its right to vote.
+/// `known`: all committees known, later ones too.
 fn role(
     seat: NodeId,
     key: &PublicKey,
@@ -254,32 +296,48 @@ fn role(
     reader: &dyn Reader,
 ) -> (NodeId, Voting) {
     if committee.seats(seat.replica, key) && known.newest().seats(seat.replica, key) {
-        if is_newer_than_seat(seat.replica, key, known, reader) && !planted(Bug::VoteFromAbsentState) {
-            let reason = "its key had the seat before it first ran with this store, so the store may lack records that the key has signed";
+        if is_newer_than_seat(seat.replica, key, known, reader)
+            && !planted(Bug::VoteFromAbsentState)
+        {
+            let reason = "its key had the seat before it first ran with this store, so the store \
+                          may lack records that the key has signed";
             return (seat, Voting::No(reason.to_owned()));
         }
         return (seat, Voting::Starting(BTreeSet::new()));
     }
     let last = known.committees().rev().find(|served| served.seats(seat.replica, key));
     let reason = match last.and_then(|last| known.hand_over_after(last.since())) {
-        _ if seat.is_follower() => "it follows the shard and has no seat in its committee".to_owned(),
+        _ if seat.is_follower() => {
+            "it follows the shard and has no seat in its committee".to_owned()
+        }
         Some(hand_over) => replaced_with(hand_over.header.epoch),
         None => format!("it follows the shard and waits for seat {}", seat.replica),
     };
     (NodeId::follower(seat.shard), Voting::No(reason))
 }
 
-/// Whether `key` got its seat before this store first ran with it. Asking peers cannot clear such a store, because theirs may be new as well.
-fn is_newer_than_seat(seat: ReplicaIndex, key: &PublicKey, known: &Succession, reader: &dyn Reader) -> bool {
-    let without = known.committees().zip(known.hand_overs()).filter(|(closed, _)| !closed.seats(seat, key));
+/// Whether `key` got its seat before this store first ran with it. Asking peers cannot clear such a
+/// store, because theirs may be new as well.
+fn is_newer_than_seat(
+    seat: ReplicaIndex,
+    key: &PublicKey,
+    known: &Succession,
+    reader: &dyn Reader,
+) -> bool {
+    let without =
+        known.committees().zip(known.hand_overs()).filter(|(closed, _)| !closed.seats(seat, key));
     // A key of genesis has had its seat since time 0.
-    let seated_us = without.map(|(_, last)| last.header.dense.time_us.saturating_add(MAX_DRIFT_US)).max().unwrap_or(0);
+    let seated_us = without
+        .map(|(_, last)| last.header.dense.time_us.saturating_add(MAX_DRIFT_US))
+        .max()
+        .unwrap_or(0);
     stored::held_since(reader, key).is_some_and(|held_us| held_us > seated_us)
 }
 
 /// Why a message is not for this replica as it stands, whatever it says.
 fn out_of_place(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignored> {
-    let is_signed_log = matches!(message, Message::Entry(..) | Message::LogVote(_) | Message::LogCertificate(_));
+    let is_signed_log =
+        matches!(message, Message::Entry(..) | Message::LogVote(_) | Message::LogCertificate(_));
     if !message.is_of(&cx.id.committee) || (is_signed_log && parts.epoch.is_closed(cx.id)) {
         Some(Ignored::OtherCommittee)
     } else {
@@ -301,12 +359,16 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
     let Parts { certify, epoch, links, order, fetcher } = parts;
     let may_go_on = match message {
         Message::Batch(batch, vote) => {
-            let need = epoch.need_for(cx.id, (batch.header.gateway, batch.header.number, batch.header.digest()));
+            let need = epoch.need_for(
+                cx.id,
+                (batch.header.gateway, batch.header.number, batch.header.digest()),
+            );
             certify.on_batch(cx, fetcher, from, (*batch, payments), vote.map(|vote| *vote), need)
         }
         Message::Vote(vote, advice) => certify.on_vote(cx, *vote, advice.into_inner()),
         Message::Certificate(certificate) => {
-            let need = epoch.need_for(cx.id, (certificate.gateway, certificate.number, certificate.header));
+            let need = epoch
+                .need_for(cx.id, (certificate.gateway, certificate.number, certificate.header));
             certify.on_certificate(cx, fetcher, from, *certificate, need)
         }
         Message::Chain(part) => links.on_chain(cx, from, &part, &epoch.named_sources(cx)),
@@ -316,7 +378,9 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
         Message::Report(report) => return parts.on_report(cx, from, *report),
         Message::Proposal(proposal) => return parts.on_proposal(cx, from, *proposal),
         Message::CutVote(vote) => return parts.on_cut_vote(cx, from, *vote),
-        Message::ViewChange(change, value) => return parts.on_view_change(cx, from, *change, value.map(|v| *v)),
+        Message::ViewChange(change, value) => {
+            return parts.on_view_change(cx, from, *change, value.map(|v| *v));
+        }
         Message::Decision(decision) => return parts.on_decision(cx, *decision),
         Message::HeaderSignature(signed) => return parts.on_header_signature(cx, from, *signed),
         Message::Header(header) => return parts.on_header(cx, *header),
@@ -325,7 +389,9 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
         Message::Ask(ask) => return parts.on_ask(cx, from, ask),
         Message::Records(records) => return parts.on_records(cx, from, *records),
         Message::Time(time) => return parts.on_time(cx, from, time),
-        Message::Operations(operations) => return order.on_operations(cx, from, operations.into_inner()),
+        Message::Operations(operations) => {
+            return order.on_operations(cx, from, operations.into_inner());
+        }
         // The cut may wait for an entry.
         Message::Entry(entry, vote) => {
             let wanted = parts.epoch.wanted_entries(cx);

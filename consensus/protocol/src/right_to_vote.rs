@@ -1,5 +1,6 @@
-//! The right to vote (protocol.md 5.3). After a start a replica asks its peers which of its own records they hold. If its store lacks one, the store
-//! was lost or restored from a copy, or the key runs twice, and the replica never votes again.
+//! The right to vote (protocol.md 5.3). After a start a replica asks its peers which of its own
+//! records they hold. If its store lacks one, the store was lost or restored from a copy, or the
+//! key runs twice, and the replica never votes again.
 
 use crate::certify::settle::check_own_applied;
 use crate::context::{Cx, Timer, Voting};
@@ -13,7 +14,8 @@ use smt_types::vote::Vote;
 use smt_types::{Batch, Bounded, Digest, ReplicaIndex};
 use std::collections::BTreeMap;
 
-/// There is a new connection to a peer. Whoever uses this replica's address may also sign with its key, so the peer is asked what it holds.
+/// There is a new connection to a peer. Whoever uses this replica's address may also sign with its
+/// key, so the peer is asked what it holds.
 pub(crate) fn on_met(cx: &mut Cx<'_>, peer: NodeId) {
     if peer.shard == cx.me().shard && peer != cx.me() && !matches!(cx.right.voting, Voting::No(_)) {
         cx.send(peer, Message::Ask(Ask::Time(cx.now)));
@@ -32,16 +34,19 @@ impl Parts {
         }
         if let Some(report) = &records.report
             && !stored::was_deleted(cx.reader, report.epoch)
-            && stored::report(cx.reader, report.epoch, report.view).is_none_or(|mine| mine.digest() != report.digest())
+            && stored::report(cx.reader, report.epoch, report.view)
+                .is_none_or(|mine| mine.digest() != report.digest())
         {
             cx.lost_record("a report");
         }
         for vote in records.cut_votes.iter() {
             let mine = stored::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase);
-            // A store that keeps its last epochs alone has newer votes. One that was lost, or copied before, has not.
+            // A store that keeps its last epochs alone has newer votes. One that was lost, or
+            // copied before, has not.
             let is_old = || {
                 stored::was_deleted(cx.reader, vote.epoch)
-                    || stored::seen(cx.reader, cx.me().replica).is_some_and(|newest| newest.epoch > vote.epoch)
+                    || stored::seen(cx.reader, cx.me().replica)
+                        .is_some_and(|newest| newest.epoch > vote.epoch)
             };
             if mine.as_ref().map_or_else(|| !is_old(), |mine| mine.value != vote.value) {
                 cx.lost_record("a cut vote");
@@ -125,12 +130,17 @@ impl Parts {
         let live = [Phase::Prepare, Phase::Commit].into_iter().filter_map(vote);
         let mut cut_votes: Vec<_> = live.collect();
         if cut_votes.is_empty() {
-            // Just after a cut, or if the asker was away for long, memory holds nothing of it. Its newest vote in a decided cut is stored.
-            cut_votes.extend(stored::seen(reader, asker).filter(|vote| vote.committee == cx.id.committee.digest()));
+            // Just after a cut, or if the asker was away for long, memory holds nothing of it. Its
+            // newest vote in a decided cut is stored.
+            cut_votes.extend(
+                stored::seen(reader, asker)
+                    .filter(|vote| vote.committee == cx.id.committee.digest()),
+            );
         }
         let stored = batch.is_none().then(|| cx.newest_number(asker)).flatten();
         let stored = stored.and_then(|number| cx.numbered(asker, number));
-        let stored = stored.and_then(|digest| stored::batch(reader, &digest)).map(|(batch, _)| batch);
+        let stored =
+            stored.and_then(|digest| stored::batch(reader, &digest)).map(|(batch, _)| batch);
         let batch = batch.or(stored.as_ref());
         let (log_vote, entry) = self.order.records_of(asker);
         Records {
@@ -139,7 +149,8 @@ impl Parts {
             report: self.epoch.newest_report(asker),
             cut_votes: Bounded::truncated(cut_votes),
             view_change: self.epoch.keeper.newest_change(asker).cloned(),
-            batch: batch.map(|b| SignedBatchHeader { header: b.header.clone(), signature: b.signature }),
+            batch: batch
+                .map(|b| SignedBatchHeader { header: b.header.clone(), signature: b.signature }),
             log_vote,
             entry,
         }

@@ -5,7 +5,9 @@ use crate::ports::Reader;
 use crate::stored;
 use crate::verify::verified::Refused;
 use smt_types::message::Ask;
-use smt_types::{Bounded, Checker, Committee, Epoch, HandOver, ShardAddress, SnapshotHeader, Succession};
+use smt_types::{
+    Bounded, Checker, Committee, Epoch, HandOver, ShardAddress, SnapshotHeader, Succession,
+};
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
@@ -21,7 +23,9 @@ impl Roster {
     /// The committees of genesis.
     #[must_use]
     pub fn new(network: &Network) -> Roster {
-        let genesis = |committee: &Arc<Committee>| (committee.shard(), Arc::new(Succession::new(committee.clone())));
+        let genesis = |committee: &Arc<Committee>| {
+            (committee.shard(), Arc::new(Succession::new(committee.clone())))
+        };
         Roster(Arc::new(RwLock::new(network.committees.iter().map(genesis).collect())))
     }
 
@@ -48,7 +52,8 @@ impl Roster {
 
     /// Learns the hand-overs in a store.
     pub fn restore(&self, reader: &dyn Reader) {
-        let genesis: Vec<Arc<Committee>> = self.read().values().map(|known| known.at(Epoch(0)).clone()).collect();
+        let genesis: Vec<Arc<Committee>> =
+            self.read().values().map(|known| known.at(Epoch(0)).clone()).collect();
         genesis.iter().for_each(|genesis| self.learn(stored::succession(reader, genesis)));
     }
 
@@ -64,10 +69,12 @@ impl Roster {
         self.read().get(&shard).map(|known| known.newest().clone())
     }
 
-    /// The committee that signs `header`, and whether that committee has closed with a later header or another one.
+    /// The committee that signs `header`, and whether that committee has closed with a later header
+    /// or another one.
     ///
     /// # Errors
-    /// [`Refused::Closed`] if it names a committee whose time this epoch is not, [`Refused::Unknown`] if it names none that is known.
+    /// [`Refused::Closed`] if it names a committee whose time this epoch is not,
+    /// [`Refused::Unknown`] if it names none that is known.
     pub fn signer_of(&self, header: &SnapshotHeader) -> Result<(Arc<Committee>, bool), Refused> {
         let known = self.of(header.shard).ok_or(Refused::Foreign("header"))?;
         let committee = known.at(header.epoch);
@@ -81,7 +88,8 @@ impl Roster {
         }
     }
 
-    /// Checks a hand-over and learns it. Returns it as it is known here: of a known one, the signatures are not checked again.
+    /// Checks a hand-over and learns it. Returns it as it is known here: of a known one, the
+    /// signatures are not checked again.
     ///
     /// # Errors
     /// [`Refused`]; [`Refused::Unknown`] if earlier ones are missing.
@@ -90,7 +98,11 @@ impl Roster {
         let known = self.of(header.shard).ok_or(Refused::Foreign("hand-over"))?;
         self.signer_of(header)?;
         if let Some(first) = known.hand_over_after(header.epoch) {
-            return if first.header == *header { Ok(first.clone()) } else { Err(Refused::Closed("hand-over")) };
+            return if first.header == *header {
+                Ok(first.clone())
+            } else {
+                Err(Refused::Closed("hand-over"))
+            };
         }
         if known.newest().element() != header.committee {
             // Another thread has learnt the one before just now.

@@ -1,11 +1,12 @@
 //! Which way a credit takes from its payer's shard to its payee's.
 //!
-//! A *district* is a triangle of 27 shards, or the whole of a smaller network. Two shards are *adjacent* if they are in one district, or if
-//! their words differ in one trit.
+//! A *district* is a triangle of 27 shards, or the whole of a smaller network. Two shards are
+//! *adjacent* if they are in one district, or if their words differ in one trit.
 //!
-//! Only adjacent shards exchange credits. A credit's *route* corrects the trits above the district one by one, the highest first, and then goes
-//! straight to the payee's shard. From `0.0.0.0.0` to `2.1.1.1.1`, that is by way of `2.0.0.0.0` and `2.1.0.0.0`. The route depends only on
-//! the shards of payer and payee, so the credits between two accounts keep their order.
+//! Only adjacent shards exchange credits. A credit's *route* corrects the trits above the district
+//! one by one, the highest first, and then goes straight to the payee's shard. From `0.0.0.0.0` to
+//! `2.1.1.1.1`, that is by way of `2.0.0.0.0` and `2.1.0.0.0`. The route depends only on the shards
+//! of payer and payee, so the credits between two accounts keep their order.
 
 use smt_types::ShardAddress;
 use smt_types::credit::Credit;
@@ -16,8 +17,8 @@ pub const DISTRICT_LEVELS: u8 = 3;
 /// The routes of a network's credits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Routes {
-    /// The levels of a triangle within which credits go straight. Only tests choose fewer than [`DISTRICT_LEVELS`], to get long routes in
-    /// a small network.
+    /// The levels of a triangle within which credits go straight. Only tests choose fewer than
+    /// [`DISTRICT_LEVELS`], to get long routes in a small network.
     pub district_levels: u8,
 }
 
@@ -28,17 +29,21 @@ impl Routes {
     /// The district of a shard.
     #[must_use]
     pub fn district(self, shard: ShardAddress) -> ShardAddress {
-        shard.prefix(shard.level().saturating_sub(self.district_levels)).unwrap_or(ShardAddress::ROOT)
+        shard
+            .prefix(shard.level().saturating_sub(self.district_levels))
+            .unwrap_or(ShardAddress::ROOT)
     }
 
     /// The shards with which `shard` has channels, those of its district first.
     pub fn adjacent(self, shard: ShardAddress) -> impl Iterator<Item = ShardAddress> {
         let changed = move |at: u8, trit: u8| {
-            (0..shard.level())
-                .try_fold(ShardAddress::ROOT, |word, i| word.child(if i == at { trit } else { shard.trit(i)? }))
+            (0..shard.level()).try_fold(ShardAddress::ROOT, |word, i| {
+                word.child(if i == at { trit } else { shard.trit(i)? })
+            })
         };
         let district = self.district(shard);
-        let outside = (0..district.level()).flat_map(move |at| (0..3).filter_map(move |trit| changed(at, trit)));
+        let outside = (0..district.level())
+            .flat_map(move |at| (0..3).filter_map(move |trit| changed(at, trit)));
         district.shards(shard.level()).chain(outside).filter(move |other| *other != shard)
     }
 
@@ -48,7 +53,8 @@ impl Routes {
         one.level() == other.level() && one != other && self.next(one, other) == other
     }
 
-    /// The shard to which `here` sends a credit whose payee lives in shard `home`. That is `here` itself if the credit has arrived.
+    /// The shard to which `here` sends a credit whose payee lives in shard `home`. That is `here`
+    /// itself if the credit has arrived.
     #[must_use]
     pub fn next(self, here: ShardAddress, home: ShardAddress) -> ShardAddress {
         match self.first_wrong_trit(here, home) {
@@ -60,27 +66,37 @@ impl Routes {
     /// Whether the hop from `source` to `destination` lies on the route of a credit.
     #[must_use]
     pub fn carries(self, source: ShardAddress, destination: ShardAddress, credit: &Credit) -> bool {
-        let [start, home] = [credit.payer, credit.payee].map(|address| address.shard(source.level()));
-        let corrected = self.first_wrong_trit(source, home).unwrap_or(self.district(source).level());
-        source != destination && source == spliced(home, corrected, start) && self.next(source, home) == destination
+        let [start, home] =
+            [credit.payer, credit.payee].map(|address| address.shard(source.level()));
+        let corrected =
+            self.first_wrong_trit(source, home).unwrap_or(self.district(source).level());
+        source != destination
+            && source == spliced(home, corrected, start)
+            && self.next(source, home) == destination
     }
 
-    /// The part of `total` credits that falls to the channel from `source` to `destination`, at least one. All channels of the destination
-    /// divide the total in proportion to their traffic with random payees: one that enters its district carries as much as a third of the
+    /// The part of `total` credits that falls to the channel from `source` to `destination`, at
+    /// least one. All channels of the destination divide the total in proportion to their traffic
+    /// with random payees: one that enters its district carries as much as a third of the
     /// district's inner channels together.
     #[must_use]
     pub fn share(self, source: ShardAddress, destination: ShardAddress, total: u64) -> u64 {
         let district = self.district(destination);
-        let inner = u64::from(ShardAddress::count(destination.level().saturating_sub(district.level())));
+        let inner =
+            u64::from(ShardAddress::count(destination.level().saturating_sub(district.level())));
         let outer_weight = inner / 3;
-        let weights = outer_weight.saturating_mul(district.level().into()).saturating_mul(2).saturating_add(inner);
+        let weights = outer_weight
+            .saturating_mul(district.level().into())
+            .saturating_mul(2)
+            .saturating_add(inner);
         let weight = if self.district(source) == district { 1 } else { outer_weight };
         total.saturating_mul(weight).checked_div(weights.saturating_sub(1)).unwrap_or(0).max(1)
     }
 
     /// The highest trit above the district in which two shards differ.
     fn first_wrong_trit(self, here: ShardAddress, home: ShardAddress) -> Option<u8> {
-        (0..here.level().saturating_sub(self.district_levels)).find(|at| here.trit(*at) != home.trit(*at))
+        (0..here.level().saturating_sub(self.district_levels))
+            .find(|at| here.trit(*at) != home.trit(*at))
     }
 }
 
@@ -97,7 +113,8 @@ mod tests {
     use super::*;
 
     fn route(routes: Routes, start: ShardAddress, home: ShardAddress) -> Vec<ShardAddress> {
-        std::iter::successors(Some(start), |here| (*here != home).then(|| routes.next(*here, home))).collect()
+        std::iter::successors(Some(start), |here| (*here != home).then(|| routes.next(*here, home)))
+            .collect()
     }
 
     #[test]
@@ -109,7 +126,9 @@ mod tests {
         for start in ShardAddress::all(9).step_by(7) {
             let route = route(Routes::STANDARD, start, home);
             assert!(
-                route.windows(2).all(|hop| Routes::STANDARD.adjacent(hop[0]).any(|next| next == hop[1])),
+                route
+                    .windows(2)
+                    .all(|hop| Routes::STANDARD.adjacent(hop[0]).any(|next| next == hop[1])),
                 "{route:?}"
             );
             longest = longest.max(route.len() - 1);
@@ -123,9 +142,15 @@ mod tests {
         let addresses = (0u32..).map(|seed| Address(hash::hash_of(Domain::Payment, &seed).0));
         let accounts = ShardAddress::first_of_each(3, addresses.map(|address| (address, address)));
         for routes in [1, 2, 3].map(|district_levels| Routes { district_levels }) {
-            let pairs = || ShardAddress::all(3).flat_map(|one| ShardAddress::all(3).map(move |other| (one, other)));
+            let pairs = || {
+                ShardAddress::all(3)
+                    .flat_map(|one| ShardAddress::all(3).map(move |other| (one, other)))
+            };
             for (start, home) in pairs() {
-                assert_eq!(routes.are_adjacent(start, home), routes.adjacent(start).any(|other| other == home));
+                assert_eq!(
+                    routes.are_adjacent(start, home),
+                    routes.adjacent(start).any(|other| other == home)
+                );
                 let [payer, payee] = [start, home].map(|shard| accounts[shard.index() as usize]);
                 let credit = Credit { payee, ..Credit::of_fees(payer, Epoch(0), Amount(1)) };
                 let route = route(routes, start, home);
@@ -141,8 +166,10 @@ mod tests {
     fn the_shares_of_a_shards_channels_add_up_to_the_total() {
         for level in 1..=9 {
             let here = ShardAddress::new(level, 1).unwrap();
-            let sum: u64 =
-                Routes::STANDARD.adjacent(here).map(|source| Routes::STANDARD.share(source, here, 262_144)).sum();
+            let sum: u64 = Routes::STANDARD
+                .adjacent(here)
+                .map(|source| Routes::STANDARD.share(source, here, 262_144))
+                .sum();
             assert!((262_144 - 38..=262_144).contains(&sum), "{sum} at level {level}");
         }
     }

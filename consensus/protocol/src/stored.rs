@@ -14,8 +14,8 @@ use smt_types::report::Report;
 use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::vote::{Applied, Certificate, Vote};
 use smt_types::{
-    Address, BatchNumber, Canonical, Committee, CutValue, Digest, Epoch, HandOver, OperationId, PaymentId, PublicKey,
-    ReplicaIndex, Seq, ShardAddress, SignedPayment, Slot, Succession, View,
+    Address, BatchNumber, Canonical, Committee, CutValue, Digest, Epoch, HandOver, OperationId,
+    PaymentId, PublicKey, ReplicaIndex, Seq, ShardAddress, SignedPayment, Slot, Succession, View,
 };
 use std::sync::Arc;
 
@@ -34,7 +34,11 @@ pub(crate) fn forgotten_key(epoch: Epoch, header: &Digest) -> Vec<u8> {
 }
 
 /// The writes by which a batch stops being live with the cut of `epoch`.
-pub(crate) fn forget(header: &Digest, number: (ReplicaIndex, BatchNumber), epoch: Epoch) -> [Write; 3] {
+pub(crate) fn forget(
+    header: &Digest,
+    number: (ReplicaIndex, BatchNumber),
+    epoch: Epoch,
+) -> [Write; 3] {
     [
         delete(Column::Live, header.0.to_vec()),
         put(Column::Forgotten, forgotten_key(epoch, header), &number),
@@ -61,7 +65,8 @@ pub fn phase_key(epoch: Epoch, view: View, phase: Phase) -> Vec<u8> {
     key
 }
 
-/// Key of a gateway's watermark in the committee that begins with epoch `since`. The keys of its numbers begin with it.
+/// Key of a gateway's watermark in the committee that begins with epoch `since`. The keys of its
+/// numbers begin with it.
 pub(crate) fn watermark_key(since: Epoch, gateway: ReplicaIndex) -> Vec<u8> {
     [epoch_key(since), vec![gateway.0]].concat()
 }
@@ -155,8 +160,8 @@ pub enum HistoryRow {
     Fees(Address, smt_types::Amount),
 }
 
-/// Key of a payment an account made: address ‖ epoch ‖ 0 ‖ seq, numbers big endian, so that key order is time order. For an object, the
-/// number within the cut takes the place of the seq.
+/// Key of a payment an account made: address ‖ epoch ‖ 0 ‖ seq, numbers big endian, so that key
+/// order is time order. For an object, the number within the cut takes the place of the seq.
 #[must_use]
 pub fn paid_key(payer: &Address, epoch: Epoch, seq: Seq) -> Vec<u8> {
     history_key(payer, epoch, 0, seq.0)
@@ -184,7 +189,8 @@ pub fn read_history_key(key: &[u8]) -> Option<(Epoch, bool, u64)> {
     let (epoch, rest) = rest.split_first_chunk::<8>()?;
     let (side, number) = rest.split_first()?;
     let number = <[u8; 8]>::try_from(number).ok()?;
-    (*side <= 1).then(|| (Epoch(u64::from_be_bytes(*epoch)), *side == 0, u64::from_be_bytes(number)))
+    (*side <= 1)
+        .then(|| (Epoch(u64::from_be_bytes(*epoch)), *side == 0, u64::from_be_bytes(number)))
 }
 
 /// A write of a canonical value.
@@ -206,7 +212,13 @@ fn get<T: Canonical>(reader: &dyn Reader, column: Column, key: &[u8]) -> Option<
     T::from_bytes(&reader.get(column, key)?, MAX_MESSAGE_BYTES).ok()
 }
 
-fn scan<T: Canonical>(reader: &dyn Reader, column: Column, prefix: &[u8], from: &[u8], limit: usize) -> Vec<T> {
+fn scan<T: Canonical>(
+    reader: &dyn Reader,
+    column: Column,
+    prefix: &[u8],
+    from: &[u8],
+    limit: usize,
+) -> Vec<T> {
     let rows = reader.range(column, prefix, from, limit);
     rows.iter().filter_map(|(_, value)| T::from_bytes(value, MAX_MESSAGE_BYTES).ok()).collect()
 }
@@ -214,7 +226,8 @@ fn scan<T: Canonical>(reader: &dyn Reader, column: Column, prefix: &[u8], from: 
 /// Rows that [`rows`] reads at once: some are megabytes long.
 const PAGE_ROWS: usize = 256;
 
-/// All rows whose keys start with `prefix`, at or after `from`, in key order, read a page at a time.
+/// All rows whose keys start with `prefix`, at or after `from`, in key order, read a page at a
+/// time.
 pub fn rows<'a>(
     reader: &'a dyn Reader,
     column: Column,
@@ -225,7 +238,10 @@ pub fn rows<'a>(
     let pages = std::iter::from_fn(move || {
         let page = reader.range(column, prefix, &next.take()?, PAGE_ROWS);
         // The first key after the last one; none where the page is short.
-        next = page.last().filter(|_| page.len() >= PAGE_ROWS).map(|(last, _)| [last.as_slice(), &[0]].concat());
+        next = page
+            .last()
+            .filter(|_| page.len() >= PAGE_ROWS)
+            .map(|(last, _)| [last.as_slice(), &[0]].concat());
         Some(page)
     });
     pages.flatten()
@@ -262,25 +278,42 @@ pub fn has_batch(reader: &dyn Reader, header: &Digest) -> bool {
 
 /// The header digest of (gateway, number) in the committee that begins with epoch `since`.
 #[must_use]
-pub fn number(reader: &dyn Reader, since: Epoch, gateway: ReplicaIndex, number: BatchNumber) -> Option<Digest> {
+pub fn number(
+    reader: &dyn Reader,
+    since: Epoch,
+    gateway: ReplicaIndex,
+    number: BatchNumber,
+) -> Option<Digest> {
     get(reader, Column::Number, &number_key(since, gateway, number))
 }
 
-/// The highest number of a gateway whose row has been deleted. Up to it, a number without a row may have been voted on.
+/// The highest number of a gateway whose row has been deleted. Up to it, a number without a row may
+/// have been voted on.
 #[must_use]
 pub fn watermark(reader: &dyn Reader, since: Epoch, gateway: ReplicaIndex) -> Option<BatchNumber> {
     get(reader, Column::Number, &watermark_key(since, gateway))
 }
 
-/// The highest batch number known of a gateway. Its row is never deleted. Cost: two look-ups for each doubling of the numbers that are kept.
+/// The highest batch number known of a gateway. Its row is never deleted. Cost: two look-ups for
+/// each doubling of the numbers that are kept.
 #[must_use]
-pub fn newest_number(reader: &dyn Reader, since: Epoch, gateway: ReplicaIndex) -> Option<BatchNumber> {
+pub fn newest_number(
+    reader: &dyn Reader,
+    since: Epoch,
+    gateway: ReplicaIndex,
+) -> Option<BatchNumber> {
     let prefix = watermark_key(since, gateway);
     let first_from = |number: u64| {
-        let rows = reader.range(Column::Number, &prefix, &number_key(since, gateway, BatchNumber(number)), 1);
+        let rows = reader.range(
+            Column::Number,
+            &prefix,
+            &number_key(since, gateway, BatchNumber(number)),
+            1,
+        );
         rows.first().and_then(|(key, _)| number_of(key))
     };
-    let (mut newest, mut step) = (first_from(watermark(reader, since, gateway).unwrap_or_default().0)?, 1u64);
+    let (mut newest, mut step) =
+        (first_from(watermark(reader, since, gateway).unwrap_or_default().0)?, 1u64);
     // Steps double until one finds nothing, and are halved from then on.
     let mut is_bounded = false;
     while step > 0 {
@@ -305,7 +338,8 @@ pub(crate) fn retired_at(reader: &dyn Reader, row: &[u8]) -> Option<String> {
 /// Before a replica's key, in [`Column::Kept`].
 const HELD: &[u8] = b"held";
 
-/// The wall time at which this store first ran with `key`, microseconds; 0 after a first start. A node writes it before it uses the key.
+/// The wall time at which this store first ran with `key`, microseconds; 0 after a first start. A
+/// node writes it before it uses the key.
 #[must_use]
 pub fn held_since(reader: &dyn Reader, key: &PublicKey) -> Option<u64> {
     get(reader, Column::Kept, &[HELD, key.as_bytes().as_slice()].concat())
@@ -323,7 +357,11 @@ const HAND_OVERS_MAX: usize = 64;
 /// The row of a hand-over that has been verified.
 #[must_use]
 pub fn put_hand_over(hand_over: &HandOver) -> Write {
-    put(Column::HandOver, shard_number_key(hand_over.header.shard, hand_over.header.epoch.0), hand_over)
+    put(
+        Column::HandOver,
+        shard_number_key(hand_over.header.shard, hand_over.header.epoch.0),
+        hand_over,
+    )
 }
 
 /// Whether the hand-over after epoch `closing` of a shard is stored.
@@ -353,11 +391,13 @@ pub fn hand_overs_for(reader: &dyn Reader, known: &[(ShardAddress, Epoch)]) -> V
     });
     let mut new: Vec<(bool, Vec<u8>)> = new.collect();
     new.sort_by_key(|(is_unlisted, _)| *is_unlisted);
-    let decoded = new.iter().filter_map(|(_, value)| HandOver::from_bytes(value, MAX_MESSAGE_BYTES).ok());
+    let decoded =
+        new.iter().filter_map(|(_, value)| HandOver::from_bytes(value, MAX_MESSAGE_BYTES).ok());
     decoded.take(HAND_OVERS_MAX).map(|hand_over| Message::HandOver(Box::new(hand_over))).collect()
 }
 
-/// All votes known for a batch. Where voters sent different votes to different replicas, also certificates that prove more.
+/// All votes known for a batch. Where voters sent different votes to different replicas, also
+/// certificates that prove more.
 #[must_use]
 pub fn certificates(reader: &dyn Reader, header: &Digest) -> Vec<Certificate> {
     scan(reader, Column::Certificate, &header.0, &header.0, usize::from(MAX_BATCH_PAYMENTS))
@@ -430,7 +470,11 @@ pub fn decision(reader: &dyn Reader, epoch: Epoch) -> Option<Decision> {
 }
 
 /// All entries of a term from a position on.
-pub fn entries_from(reader: &dyn Reader, term: Epoch, position: u64) -> impl Iterator<Item = Entry> {
+pub fn entries_from(
+    reader: &dyn Reader,
+    term: Epoch,
+    position: u64,
+) -> impl Iterator<Item = Entry> {
     let rows = rows(reader, Column::Entry, &[], &position.to_be_bytes());
     let rows = rows.filter(move |(key, _)| number_of(key) == Some(term.0));
     rows.filter_map(|(_, value)| Entry::from_bytes(&value, MAX_MESSAGE_BYTES).ok())
@@ -439,18 +483,20 @@ pub fn entries_from(reader: &dyn Reader, term: Epoch, position: u64) -> impl Ite
 /// Most entries in an answer: each has signatures to verify, however short it is.
 const ANSWER_ENTRIES: usize = 512;
 
-/// Consecutive entries of a term from a position on, until they have `bytes` bytes. Dropped entries of other terms are not read, so they
-/// neither use up the answer nor cost time.
+/// Consecutive entries of a term from a position on, until they have `bytes` bytes. Dropped entries
+/// of other terms are not read, so they neither use up the answer nor cost time.
 #[must_use]
 pub fn answer_entries(reader: &dyn Reader, term: Epoch, position: u64, bytes: usize) -> Vec<Entry> {
     let (mut found, mut length) = (Vec::new(), 0usize);
     for position in (position..=u64::MAX).take(ANSWER_ENTRIES) {
         if planted(Bug::CountDroppedEntries) {
             let prefix = position.to_be_bytes();
-            let dropped = rows(reader, Column::Entry, &prefix, &[]).filter(|(key, _)| number_of(key) < Some(term.0));
+            let dropped = rows(reader, Column::Entry, &prefix, &[])
+                .filter(|(key, _)| number_of(key) < Some(term.0));
             length = dropped.fold(length, |length, (_, value)| length.saturating_add(value.len()));
         }
-        let Some(value) = (length < bytes).then(|| reader.get(Column::Entry, &log_key(position, term))).flatten()
+        let Some(value) =
+            (length < bytes).then(|| reader.get(Column::Entry, &log_key(position, term))).flatten()
         else {
             break;
         };
@@ -496,7 +542,8 @@ pub(crate) fn notes_key(id: &OperationId) -> Vec<u8> {
     [&id.0.0[..], &[1]].concat()
 }
 
-/// The cut that holds a position of the log: its epoch, and the log's last position in it; first position and term of its new entries.
+/// The cut that holds a position of the log: its epoch, and the log's last position in it; first
+/// position and term of its new entries.
 #[must_use]
 pub fn log_cut(reader: &dyn Reader, position: u64) -> Option<(Epoch, u64, u64, Epoch)> {
     let (key, value) = reader.range(Column::LogCut, &[], &position.to_be_bytes(), 1).pop()?;
@@ -510,15 +557,22 @@ pub fn entries_of(reader: &dyn Reader, epoch: Epoch) -> impl Iterator<Item = Ent
 }
 
 /// The position and the term of each new entry of the cut of `epoch`.
-pub(crate) fn entry_keys(reader: &dyn Reader, epoch: Epoch) -> impl Iterator<Item = (u64, Epoch)> + use<> {
-    let cut = decision(reader, epoch).and_then(|decision| log_cut(reader, decision.value.log.end.position));
+pub(crate) fn entry_keys(
+    reader: &dyn Reader,
+    epoch: Epoch,
+) -> impl Iterator<Item = (u64, Epoch)> + use<> {
+    let cut = decision(reader, epoch)
+        .and_then(|decision| log_cut(reader, decision.value.log.end.position));
     let own = cut.filter(|(found, ..)| *found == epoch);
-    own.into_iter().flat_map(|(_, last, first, term)| (first..=last).map(move |position| (position, term)))
+    own.into_iter()
+        .flat_map(|(_, last, first, term)| (first..=last).map(move |position| (position, term)))
 }
 
 /// The operations that have run in an entry, in order, with their ordinals.
 pub fn outcomes(reader: &dyn Reader, entry: &Entry) -> Vec<(OperationId, u64, Outcome)> {
-    let ran = |(ordinal, item)| outcome_at(reader, ordinal, item).map(|(id, outcome)| (id, ordinal, outcome));
+    let ran = |(ordinal, item)| {
+        outcome_at(reader, ordinal, item).map(|(id, outcome)| (id, ordinal, outcome))
+    };
     entry.numbered().filter_map(ran).collect()
 }
 
@@ -527,18 +581,26 @@ pub(crate) fn delete_object_log(reader: &dyn Reader, entry: &Entry) -> impl Iter
     let nested = outcomes(reader, entry).into_iter().flat_map(|(id, ..)| notes(reader, &id).calls);
     let objects: std::collections::BTreeSet<_> =
         entry.items.iter().filter_map(Item::object).chain(nested.map(|call| call.object)).collect();
-    objects.into_iter().map(|object| delete(Column::ObjectLog, object_log_key(&object, entry.signed.header.position)))
+    objects.into_iter().map(|object| {
+        delete(Column::ObjectLog, object_log_key(&object, entry.signed.header.position))
+    })
 }
 
-/// The ordinals of the operations in the entry at `position` that have called an object, directly or through another one.
+/// The ordinals of the operations in the entry at `position` that have called an object, directly
+/// or through another one.
 #[must_use]
 pub fn object_log(reader: &dyn Reader, object: &Address, position: u64) -> Vec<u64> {
     get(reader, Column::ObjectLog, &object_log_key(object, position)).unwrap_or_default()
 }
 
-/// Id and outcome of an item, if it has run at this ordinal. An operation that was listed before its turn runs later, or never.
+/// Id and outcome of an item, if it has run at this ordinal. An operation that was listed before
+/// its turn runs later, or never.
 #[must_use]
-pub fn outcome_at(reader: &dyn Reader, ordinal: u64, item: &Item) -> Option<(OperationId, Outcome)> {
+pub fn outcome_at(
+    reader: &dyn Reader,
+    ordinal: u64,
+    item: &Item,
+) -> Option<(OperationId, Outcome)> {
     let id = item.id(ordinal)?;
     outcome(reader, &id).filter(|(ran, _)| *ran == ordinal).map(|(_, outcome)| (id, outcome))
 }
@@ -555,10 +617,12 @@ const GAP: &[u8] = b"gap";
 /// Key in [`Column::Kept`] of the position of the log in the newest fetched state.
 const FETCHED: &[u8] = b"fetched";
 
-/// Key in [`Column::Kept`] of the epoch after the newest cut that was indexed without account histories.
+/// Key in [`Column::Kept`] of the epoch after the newest cut that was indexed without account
+/// histories.
 const HISTORIES: &[u8] = b"histories";
 
-/// The first epoch from which on no cut has left out its rows of account histories. Earlier rows may exist, but they have gaps.
+/// The first epoch from which on no cut has left out its rows of account histories. Earlier rows
+/// may exist, but they have gaps.
 #[must_use]
 pub fn histories_since(reader: &dyn Reader) -> Epoch {
     get(reader, Column::Kept, HISTORIES).unwrap_or_default()
@@ -575,8 +639,8 @@ pub fn pruned(reader: &dyn Reader) -> Epoch {
     get(reader, Column::Kept, PRUNED).unwrap_or_default()
 }
 
-/// The first epoch of which everything is kept. Of earlier ones there are the payments with their batches and cuts, and no votes, reports or
-/// headers.
+/// The first epoch of which everything is kept. Of earlier ones there are the payments with their
+/// batches and cuts, and no votes, reports or headers.
 #[must_use]
 pub fn thinned(reader: &dyn Reader) -> Epoch {
     let thinned: Epoch = get(reader, Column::Kept, THINNED).unwrap_or_default();
@@ -593,7 +657,8 @@ pub(crate) fn put_pruned(epoch: Epoch) -> Write {
     put(Column::Kept, PRUNED.to_vec(), &epoch)
 }
 
-/// Epochs that this store lacks because a later state was fetched: each time the newest cut before, and that of the state.
+/// Epochs that this store lacks because a later state was fetched: each time the newest cut before,
+/// and that of the state.
 pub fn gaps(reader: &dyn Reader) -> impl Iterator<Item = (Epoch, Epoch)> {
     let gap = |(key, value): (Vec<u8>, Vec<u8>)| {
         let fetched = Epoch(u64::from_be_bytes(*key.last_chunk::<8>()?));
@@ -602,7 +667,8 @@ pub fn gaps(reader: &dyn Reader) -> impl Iterator<Item = (Epoch, Epoch)> {
     rows(reader, Column::Kept, GAP, GAP).filter_map(gap)
 }
 
-/// The last position of the log in the newest state that was fetched, or 0. Up to it, entries may be missing between those that are here.
+/// The last position of the log in the newest state that was fetched, or 0. Up to it, entries may
+/// be missing between those that are here.
 #[must_use]
 pub fn fetched_position(reader: &dyn Reader) -> u64 {
     get(reader, Column::Kept, FETCHED).unwrap_or_default()
@@ -624,7 +690,8 @@ pub fn first_kept(reader: &dyn Reader) -> Epoch {
     pruned(reader).max(fetched.unwrap_or_default())
 }
 
-/// A time of the log from which on the outcomes of all operations are here, microseconds. `None` if no such time is known.
+/// A time of the log from which on the outcomes of all operations are here, microseconds. `None` if
+/// no such time is known.
 #[must_use]
 pub(crate) fn outcomes_since_us(reader: &dyn Reader) -> Option<u64> {
     let first = first_kept(reader);
@@ -642,8 +709,9 @@ pub fn is_fetched(reader: &dyn Reader, epoch: Epoch) -> bool {
     gaps(reader).any(|(_, fetched)| fetched == epoch)
 }
 
-/// Whether an own record about the cut of `epoch` that is missing has been deleted. Peers may still hold it, and that does not mean that the
-/// store was lost. A store that was lost, or restored from a copy, has deleted less, or has the gap of a fetched state there.
+/// Whether an own record about the cut of `epoch` that is missing has been deleted. Peers may still
+/// hold it, and that does not mean that the store was lost. A store that was lost, or restored from
+/// a copy, has deleted less, or has the gap of a fetched state there.
 #[must_use]
 pub(crate) fn was_deleted(reader: &dyn Reader, epoch: Epoch) -> bool {
     epoch < thinned(reader) && !is_in_gap(reader, epoch)
@@ -652,11 +720,13 @@ pub(crate) fn was_deleted(reader: &dyn Reader, epoch: Epoch) -> bool {
 /// The same for an applied record that names this open epoch.
 #[must_use]
 pub(crate) fn was_applied_deleted(reader: &dyn Reader, open_epoch: Epoch) -> bool {
-    // A replica that has reported names the second epoch after its newest cut, and the batch may be deleted together with that cut.
+    // A replica that has reported names the second epoch after its newest cut, and the batch may be
+    // deleted together with that cut.
     Epoch(open_epoch.0.saturating_sub(2)) < pruned(reader) && !is_in_gap(reader, open_epoch)
 }
 
-/// Whether this store cannot have signed a record that names `epoch`, because it has skipped that epoch by fetching a state.
+/// Whether this store cannot have signed a record that names `epoch`, because it has skipped that
+/// epoch by fetching a state.
 fn is_in_gap(reader: &dyn Reader, epoch: Epoch) -> bool {
     // What is signed after a cut may name the second epoch after it.
     gaps(reader).any(|(before, fetched)| epoch.0 > before.0.saturating_add(2) && epoch <= fetched)
@@ -668,7 +738,8 @@ pub fn own_header(reader: &dyn Reader, epoch: Epoch) -> Option<StoredHeader> {
     get(reader, Column::OwnHeader, &epoch_key(epoch))
 }
 
-/// An own header as it is stored: with its changed links, and the signature if this replica gave one.
+/// An own header as it is stored: with its changed links, and the signature if this replica gave
+/// one.
 #[derive(Clone, Debug, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
 pub struct StoredHeader {
     /// The header.
@@ -687,12 +758,19 @@ pub fn header(reader: &dyn Reader, shard: ShardAddress, epoch: Epoch) -> Option<
 
 /// Certified headers of a shard from `epoch` on.
 #[must_use]
-pub fn headers(reader: &dyn Reader, shard: ShardAddress, epoch: Epoch, limit: usize) -> Vec<CertifiedHeader> {
+pub fn headers(
+    reader: &dyn Reader,
+    shard: ShardAddress,
+    epoch: Epoch,
+    limit: usize,
+) -> Vec<CertifiedHeader> {
     scan(reader, Column::Header, &shard_key(shard), &shard_number_key(shard, epoch.0), limit)
 }
 
 /// What this replica knows of another shard from its headers.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize,
+)]
 pub struct RemoteShard {
     /// Its newest header here.
     pub newest: Epoch,
@@ -706,7 +784,11 @@ pub struct RemoteShard {
 #[must_use]
 pub fn remote_shards(reader: &dyn Reader) -> std::collections::BTreeMap<ShardAddress, RemoteShard> {
     let rows = reader.range(Column::Other, &[], &[], usize::MAX);
-    rows.iter().filter_map(|(key, value)| Some((key_shard(key)?, RemoteShard::from_bytes(value, 128).ok()?))).collect()
+    rows.iter()
+        .filter_map(|(key, value)| {
+            Some((key_shard(key)?, RemoteShard::from_bytes(value, 128).ok()?))
+        })
+        .collect()
 }
 
 /// The epoch of the newest header of another shard.
@@ -716,7 +798,8 @@ pub fn newest_of(reader: &dyn Reader, shard: ShardAddress) -> Option<Epoch> {
     Some(other.newest)
 }
 
-/// The newest header here of another shard that lists its channels with this one. It is never deleted.
+/// The newest header here of another shard that lists its channels with this one. It is never
+/// deleted.
 #[must_use]
 pub fn linked_header(reader: &dyn Reader, shard: ShardAddress) -> Option<CertifiedHeader> {
     let other: RemoteShard = get(reader, Column::Other, &shard_key(shard))?;
@@ -747,7 +830,8 @@ pub(crate) fn put_void(id: &PaymentId, (batch, index): (Digest, u16), epoch: Epo
     [put(Column::Void, id.0.0.to_vec(), &(batch, index, epoch)), put(Column::Voided, by_epoch, &())]
 }
 
-/// The key of a parcel in [`Column::Outbox`] or [`Column::Inbox`]: the other shard, and the number of the last credit before `count`.
+/// The key of a parcel in [`Column::Outbox`] or [`Column::Inbox`]: the other shard, and the number
+/// of the last credit before `count`.
 pub(crate) fn parcel_key(peer: ShardAddress, count: u64) -> Vec<u8> {
     shard_number_key(peer, count.saturating_sub(1))
 }
@@ -760,30 +844,50 @@ pub fn put_parcel(column: Column, peer: ShardAddress, parcel: &Parcel) -> Write 
 
 /// The parcel of such a channel that has the credit with this number.
 #[must_use]
-pub fn parcel(reader: &dyn Reader, column: Column, peer: ShardAddress, number: u64) -> Option<Parcel> {
-    let found: Parcel = scan(reader, column, &shard_key(peer), &shard_number_key(peer, number), 1).pop()?;
+pub fn parcel(
+    reader: &dyn Reader,
+    column: Column,
+    peer: ShardAddress,
+    number: u64,
+) -> Option<Parcel> {
+    let found: Parcel =
+        scan(reader, column, &shard_key(peer), &shard_number_key(peer, number), 1).pop()?;
     (found.before().count <= number).then_some(found)
 }
 
 /// The parcel after which such a channel has `count` credits.
-pub(crate) fn parcel_ending_at(reader: &dyn Reader, column: Column, peer: ShardAddress, count: u64) -> Option<Parcel> {
+pub(crate) fn parcel_ending_at(
+    reader: &dyn Reader,
+    column: Column,
+    peer: ShardAddress,
+    count: u64,
+) -> Option<Parcel> {
     get(reader, column, &parcel_key(peer, count))
 }
 
-/// The last of its credits from number `first` up to `count`, as many as fit a message. `None` if no parcel here ends at `count`.
+/// The last of its credits from number `first` up to `count`, as many as fit a message. `None` if
+/// no parcel here ends at `count`.
 #[must_use]
-pub fn stretch(reader: &dyn Reader, column: Column, peer: ShardAddress, first: u64, count: u64) -> Option<Stretch> {
+pub fn stretch(
+    reader: &dyn Reader,
+    column: Column,
+    peer: ShardAddress,
+    first: u64,
+    count: u64,
+) -> Option<Stretch> {
     Stretch::gather(first, count, |count| parcel_ending_at(reader, column, peer, count))
 }
 
-/// A credit received from another shard: kept as long as the history that points to it. Cost: reads and hashes its parcel.
+/// A credit received from another shard: kept as long as the history that points to it. Cost: reads
+/// and hashes its parcel.
 #[must_use]
 pub fn credit(reader: &dyn Reader, source: ShardAddress, number: u64) -> Option<Credit> {
     let parcel = parcel(reader, Column::Inbox, source, number)?;
     parcel.numbered().find(|(found, _)| *found == number).map(|(_, credit)| credit.clone())
 }
 
-/// The epoch whose cut has recorded a credit: one from another shard, one of this shard's objects, or the fees.
+/// The epoch whose cut has recorded a credit: one from another shard, one of this shard's objects,
+/// or the fees.
 #[must_use]
 pub fn credited(reader: &dyn Reader, id: &PaymentId) -> Option<Epoch> {
     get(reader, Column::Credited, &id.0.0)

@@ -1,4 +1,5 @@
-//! A hash map without iteration: look-ups on the hot path, and no order that could differ between runs.
+//! A hash map without iteration: look-ups on the hot path, and no order that could differ between
+//! runs.
 
 #![expect(clippy::disallowed_types, reason = "wrapped here so that nobody can iterate it")]
 
@@ -7,11 +8,12 @@ use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::hash::Hash;
 
-/// Number of keys to prefetch at a time: their places stay in the processor's cache until they are used.
+/// Number of keys to prefetch at a time: their places stay in the processor's cache until they are
+/// used.
 pub const PREFETCH_MAX: usize = 512;
 
-/// Keys to values, by look-up alone. Seeded per process: whoever chooses keys cannot make them collide, and since
-/// nothing can see the order, runs stay equal.
+/// Keys to values, by look-up alone. Seeded per process: whoever chooses keys cannot make them
+/// collide, and since nothing can see the order, runs stay equal.
 #[derive(Clone, Debug)]
 pub struct Table<K, V>(HashMap<K, V, foldhash::fast::RandomState>);
 
@@ -52,8 +54,9 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.0.contains_key(key)
     }
 
-    /// Loads the places of `keys` into the processor's cache. In so short a loop the processor waits for several of them at once; a
-    /// look-up between other work waits alone, and that is most of its cost in a large table.
+    /// Loads the places of `keys` into the processor's cache. In so short a loop the processor
+    /// waits for several of them at once; a look-up between other work waits alone, and that is
+    /// most of its cost in a large table.
     pub fn prefetch<'a>(&self, keys: impl IntoIterator<Item = &'a K>)
     where
         K: 'a,
@@ -62,11 +65,16 @@ impl<K: Eq + Hash, V> Table<K, V> {
     }
 
     /// The same for values that are longer than a line of the cache. `touch` reads their parts.
-    pub fn prefetch_values<'a>(&self, keys: impl IntoIterator<Item = &'a K>, touch: impl Fn(&V) -> bool)
-    where
+    pub fn prefetch_values<'a>(
+        &self,
+        keys: impl IntoIterator<Item = &'a K>,
+        touch: impl Fn(&V) -> bool,
+    ) where
         K: 'a,
     {
-        std::hint::black_box(keys.into_iter().filter(|key| self.0.get(*key).is_some_and(&touch)).count());
+        std::hint::black_box(
+            keys.into_iter().filter(|key| self.0.get(*key).is_some_and(&touch)).count(),
+        );
     }
 
     /// The entry of `key`, with or without a value.
@@ -109,7 +117,8 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.0.is_empty()
     }
 
-    /// Visits all values in an order that differs from run to run: only for what does not depend on it.
+    /// Visits all values in an order that differs from run to run: only for what does not depend on
+    /// it.
     pub fn for_each(&self, visit: impl FnMut(&V)) {
         self.0.values().for_each(visit);
     }

@@ -1,4 +1,5 @@
-//! Requests the time of the committee's members, and counts their answers. `peer_clocks.rs` judges them, and `timeouts.rs` takes their round trips.
+//! Requests the time of the committee's members, and counts their answers. `peer_clocks.rs` judges
+//! them, and `timeouts.rs` takes their round trips.
 
 use crate::context::Cx;
 use crate::effect::Ignored;
@@ -9,7 +10,12 @@ impl Parts {
     /// Requests the time of all members if a comparison is due.
     pub(crate) fn compare_clocks(cx: &mut Cx<'_>) {
         let (now, id) = (cx.now, cx.id);
-        if cx.right.clock.begin_comparison(now, id.node, id.params.ask_us, cx.round_trips.may_be_far()) {
+        if cx.right.clock.begin_comparison(
+            now,
+            id.node,
+            id.params.ask_us,
+            cx.round_trips.may_be_far(),
+        ) {
             for replica in id.committee.indices().filter(|replica| *replica != id.node.replica) {
                 cx.send(id.peer(replica), Message::Ask(Ask::Time(now)));
             }
@@ -19,7 +25,9 @@ impl Parts {
     /// A peer's answer to [`Ask::Time`].
     pub(crate) fn on_time(&mut self, cx: &mut Cx<'_>, from: NodeId, time: Time) {
         let (was_voting, id) = (cx.is_voting(), cx.id);
-        if from == cx.me() || !cx.right.clock.take(cx.now, id.node, &id.committee, from.replica, time) {
+        if from == cx.me()
+            || !cx.right.clock.take(cx.now, id.node, &id.committee, from.replica, time)
+        {
             return cx.ignore(Ignored::Unfit);
         }
         cx.round_trips.take(cx.now, &id.committee, from.replica, time.asked_us);

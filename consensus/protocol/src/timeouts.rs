@@ -1,8 +1,11 @@
-//! How long to wait for peers: every timeout that distance can outlast, and the round trip that they follow (protocol.md 5.8).
+//! How long to wait for peers: every timeout that distance can outlast, and the round trip that
+//! they follow (protocol.md 5.8).
 //!
-//! A [`Wait`] lasts a fixed time or some round trips, whichever is longer. So up to [`RoundTrip::NEAR`] nothing depends on the measurement.
+//! A [`Wait`] lasts a fixed time or some round trips, whichever is longer. So up to
+//! [`RoundTrip::NEAR`] nothing depends on the measurement.
 //!
-//! The samples are the answers to the comparison of clocks. Three rules keep anybody from stretching timeouts:
+//! The samples are the answers to the comparison of clocks. Three rules keep anybody from
+//! stretching timeouts:
 //!
 //! | against | rule |
 //! | --- | --- |
@@ -16,7 +19,8 @@ use std::collections::BTreeMap;
 /// Samples kept of each peer.
 pub const SAMPLES: usize = 4;
 
-/// How long a silent peer's samples count, microseconds. A near peer that has died must not hide how far the others are.
+/// How long a silent peer's samples count, microseconds. A near peer that has died must not hide
+/// how far the others are.
 const SILENT_US: u64 = 25_000_000;
 
 /// How often a wait doubles at most.
@@ -43,7 +47,8 @@ pub enum Wait {
     Queue,
     /// The answer to a forwarded call, before another replica gets the call too.
     Forwarded,
-    /// The first view of a cut. On a near network, [`Params::view_timeout_us`](crate::Params::view_timeout_us) is longer.
+    /// The first view of a cut. On a near network,
+    /// [`Params::view_timeout_us`](crate::Params::view_timeout_us) is longer.
     View,
     /// The proposer's copy of a certified header, before this replica publishes its own.
     Publish,
@@ -68,7 +73,8 @@ impl Wait {
             // A payment stays in the queue for the round trip of its votes.
             Wait::Queue => (250_000, 2),
             Wait::Forwarded => (250_000, 3),
-            // Proposal and two phases take one and a half, fetching what it names one, and a lost packet one more.
+            // Proposal and two phases take one and a half, fetching what it names one, and a lost
+            // packet one more.
             Wait::View => (0, 4),
             Wait::Publish => (300_000, 2),
             // A large answer has to open TCP's congestion window first.
@@ -77,7 +83,8 @@ impl Wait {
     }
 }
 
-/// The time in which a quorum of the committee answers this node. The default is that of a near network.
+/// The time in which a quorum of the committee answers this node. The default is that of a near
+/// network.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RoundTrip(u64);
 
@@ -113,7 +120,8 @@ impl RoundTrip {
         near_us.max(self.0.saturating_mul(round_trips))
     }
 
-    /// The same after `doublings`. A back-off ends at the same length at any distance, so that it never outlasts a fault for longer.
+    /// The same after `doublings`. A back-off ends at the same length at any distance, so that it
+    /// never outlasts a fault for longer.
     #[must_use]
     pub fn backed_off_us(self, wait: Wait, doublings: u32) -> u64 {
         let longest_us = wait.length().0 << DOUBLINGS_MAX;
@@ -143,16 +151,24 @@ impl RoundTrips {
         self.shortest
     }
 
-    /// Whether some samples say that the committee is far. Then it is measured often: they may stem from a stall, or be the first of a slower route.
+    /// Whether some samples say that the committee is far. Then it is measured often: they may stem
+    /// from a stall, or be the first of a slower route.
     pub(crate) fn may_be_far(&self) -> bool {
         self.longest.is_far()
     }
 
     /// A member has answered a request of `asked_at`.
-    pub(crate) fn take(&mut self, now: u64, committee: &Committee, from: ReplicaIndex, asked_at: u64) {
+    pub(crate) fn take(
+        &mut self,
+        now: u64,
+        committee: &Committee,
+        from: ReplicaIndex,
+        asked_at: u64,
+    ) {
         self.peers.retain(|_, samples| now.abs_diff(samples.answered_at) <= SILENT_US);
         let sample = RoundTrip::from_us(now.saturating_sub(asked_at));
-        let mut round_trips = self.peers.get(&from).map_or([sample; SAMPLES], |known| known.round_trips);
+        let mut round_trips =
+            self.peers.get(&from).map_or([sample; SAMPLES], |known| known.round_trips);
         round_trips.rotate_right(1);
         round_trips[0] = sample;
         self.peers.insert(from, Samples { round_trips, answered_at: now });
@@ -160,8 +176,13 @@ impl RoundTrips {
         self.longest = self.without_slowest(committee, Ord::max);
     }
 
-    /// The longest round trip but for those of as many peers as may lie. Silent peers count as the slowest.
-    fn without_slowest(&self, committee: &Committee, choose: fn(RoundTrip, RoundTrip) -> RoundTrip) -> RoundTrip {
+    /// The longest round trip but for those of as many peers as may lie. Silent peers count as the
+    /// slowest.
+    fn without_slowest(
+        &self,
+        committee: &Committee,
+        choose: fn(RoundTrip, RoundTrip) -> RoundTrip,
+    ) -> RoundTrip {
         let of_peer = |samples: &Samples| samples.round_trips.into_iter().reduce(choose);
         let mut all: Vec<RoundTrip> = self.peers.values().filter_map(of_peer).collect();
         all.sort_unstable();
@@ -191,7 +212,11 @@ mod tests {
     #[test]
     fn near_peers_stretch_no_timeout() {
         for wait in FIXED_WHEN_NEAR {
-            assert_eq!(RoundTrip::NEAR.wait_us(wait), RoundTrip::default().wait_us(wait), "{wait:?}");
+            assert_eq!(
+                RoundTrip::NEAR.wait_us(wait),
+                RoundTrip::default().wait_us(wait),
+                "{wait:?}"
+            );
         }
     }
 

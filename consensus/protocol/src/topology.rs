@@ -1,7 +1,8 @@
 //! Which replicas stay connected to each other.
 //!
-//! A replica's *partners* are its committee, and the replica of its index in each [adjacent](crate::routes) shard. So each level above a
-//! district adds two partners, and gossip reaches every replica of a triangle without leaving it.
+//! A replica's *partners* are its committee, and the replica of its index in each
+//! [adjacent](crate::routes) shard. So each level above a district adds two partners, and gossip
+//! reaches every replica of a triangle without leaving it.
 
 use crate::config::Network;
 use crate::routes::Routes;
@@ -26,14 +27,22 @@ pub fn adjacent(shard: ShardAddress) -> impl Iterator<Item = ShardAddress> {
 #[must_use]
 pub fn distance(from: ShardAddress, to: ShardAddress) -> usize {
     let (above, differs) = (district(from).level(), |at: u8| from.trit(at) != to.trit(at));
-    (0..above).filter(|at| differs(*at)).count().saturating_add((above..from.level()).any(differs).into())
+    (0..above)
+        .filter(|at| differs(*at))
+        .count()
+        .saturating_add((above..from.level()).any(differs).into())
 }
 
 impl Network {
     /// The replicas that the replica `node` stays connected to.
     #[must_use]
     pub fn partners(&self, node: NodeId) -> Vec<NodeId> {
-        let is_small = self.committees.iter().flat_map(|committee| committee.members()).nth(FULL_MESH_MAX).is_none();
+        let is_small = self
+            .committees
+            .iter()
+            .flat_map(|committee| committee.members())
+            .nth(FULL_MESH_MAX)
+            .is_none();
         let mates = self.seats(node.shard).filter(|mate| *mate != node);
         let others = self.routes.adjacent(node.shard).flat_map(|shard| self.seats(shard));
         mates.chain(others.filter(|other| is_small || other.replica == node.replica)).collect()

@@ -1,8 +1,9 @@
-//! The gate: checks the form, the committee and the signatures of what comes in. State machines take only [`Verified`] values and
-//! [`VerifiedMessage`]s, and only the gate makes these.
+//! The gate: checks the form, the committee and the signatures of what comes in. State machines
+//! take only [`Verified`] values and [`VerifiedMessage`]s, and only the gate makes these.
 //!
-//! It checks every signature, with one exception (protocol.md 3.4). If a replica of a triad has the certificate for all payments of a batch
-//! before the batch itself, then both of its peers have verified the payers. It does not verify them again, and does not vote on that batch.
+//! It checks every signature, with one exception (protocol.md 3.4). If a replica of a triad has the
+//! certificate for all payments of a batch before the batch itself, then both of its peers have
+//! verified the payers. It does not verify them again, and does not vote on that batch.
 
 pub(crate) mod verified;
 
@@ -20,8 +21,8 @@ use smt_types::message::{Message, NodeId, Records, VoteRefusal};
 use smt_types::report::Report;
 use smt_types::vote::{Applied, Certificate, Vote};
 use smt_types::{
-    Canonical as _, Checker, Committee, Digest, Domain, PublicKey, ReplicaIndex, Signature, SignedOperation,
-    SignedPayment, hash,
+    Canonical as _, Checker, Committee, Digest, Domain, PublicKey, ReplicaIndex, Signature,
+    SignedOperation, SignedPayment, hash,
 };
 use std::sync::Arc;
 use verified::BatchPayments;
@@ -35,11 +36,13 @@ pub struct Gate {
     checker: Arc<dyn Checker>,
     /// Operations whose signatures have been checked lately.
     valid: Arc<Cache<()>>,
-    /// Batches whose certificates have come lately, by header digest, each with the number of payments that a quorum has all accepted.
+    /// Batches whose certificates have come lately, by header digest, each with the number of
+    /// payments that a quorum has all accepted.
     certified: Arc<Cache<u16>>,
 }
 
-/// Number of batches whose certificates a gate remembers. The batch follows its certificate at once.
+/// Number of batches whose certificates a gate remembers. The batch follows its certificate at
+/// once.
 const CERTIFICATES_KNOWN: usize = 1_024;
 
 /// Number of operations that a gate remembers: some seconds' worth.
@@ -48,7 +51,11 @@ const OPERATIONS_KNOWN: usize = 8_192;
 type Signed = (PublicKey, Digest, Signature);
 
 fn header_refused(error: HeaderError) -> Refused {
-    if matches!(error, HeaderError::Foreign(_)) { Refused::Foreign("header") } else { Refused::Signature("header") }
+    if matches!(error, HeaderError::Foreign(_)) {
+        Refused::Foreign("header")
+    } else {
+        Refused::Signature("header")
+    }
 }
 
 /// What an operation's signature is checked with, behind a mark by which a valid one is remembered.
@@ -106,33 +113,46 @@ impl Gate {
     /// # Errors
     /// [`Refused::Signature`], each operation for itself.
     #[must_use]
-    pub fn operations(&self, operations: Vec<SignedOperation>) -> Vec<Result<Verified<SignedOperation>, Refused>> {
+    pub fn operations(
+        &self,
+        operations: Vec<SignedOperation>,
+    ) -> Vec<Result<Verified<SignedOperation>, Refused>> {
         let (marks, items): (Vec<_>, Vec<_>) = operations.iter().map(caller).unzip();
         let valid = self.checker.check_each(&items);
-        let each = operations.into_iter().zip(marks).zip(valid).map(|((operation, mark), is_valid)| {
-            if is_valid {
-                self.valid.hold(&mark, ());
-                Ok(Verified(operation))
-            } else {
-                Err(Refused::Signature("operation"))
-            }
-        });
+        let each =
+            operations.into_iter().zip(marks).zip(valid).map(|((operation, mark), is_valid)| {
+                if is_valid {
+                    self.valid.hold(&mark, ());
+                    Ok(Verified(operation))
+                } else {
+                    Err(Refused::Signature("operation"))
+                }
+            });
         each.collect()
     }
 
-    /// Checks clients' payments together, in order; a false signature costs its own payment only. Cost: one batch check where
-    /// all are valid.
+    /// Checks clients' payments together, in order; a false signature costs its own payment only.
+    /// Cost: one batch check where all are valid.
     ///
     /// # Errors
     /// [`Refused::Signature`], each payment for itself.
     #[must_use]
-    pub fn payments(&self, payments: Vec<Submission>) -> Vec<Result<Verified<Submission>, Refused>> {
-        let items: Vec<Signed> =
-            payments.iter().map(|p| (p.payment.payment.payer, p.id.0, p.payment.signature)).collect();
+    pub fn payments(
+        &self,
+        payments: Vec<Submission>,
+    ) -> Vec<Result<Verified<Submission>, Refused>> {
+        let items: Vec<Signed> = payments
+            .iter()
+            .map(|p| (p.payment.payment.payer, p.id.0, p.payment.signature))
+            .collect();
         let valid = self.checker.check_each(&items);
         let each = payments.into_iter().zip(valid);
-        each.map(|(payment, valid)| if valid { Ok(Verified(payment)) } else { Err(Refused::Signature("payment")) })
-            .collect()
+        each.map(
+            |(payment, valid)| {
+                if valid { Ok(Verified(payment)) } else { Err(Refused::Signature("payment")) }
+            },
+        )
+        .collect()
     }
 
     /// Checks a message. Cost: every signature in it, in one batch where all must hold.
@@ -160,7 +180,8 @@ impl Gate {
                 self.under(&self.roster.signer_of(&signed.header)?.0).message(&message)?;
             }
             _ => {
-                // A replica that is behind needs the records of closed committees. The core ignores all but those of its own.
+                // A replica that is behind needs the records of closed committees. The core ignores
+                // all but those of its own.
                 let known = self.roster.of(here).ok_or(Refused::Foreign("message"))?;
                 let named = known.committees().rev().find(|committee| message.is_of(committee));
                 let under = self.under(named.ok_or(Refused::Unknown(message.kind()))?);
@@ -170,8 +191,9 @@ impl Gate {
         Ok(VerifiedMessage { message, payments })
     }
 
-    /// Checks the signatures of batches, their records and lists of operations as one batch, which costs less. This decides nothing: it only serves a
-    /// checker that remembers valid signatures for [`Gate::message`].
+    /// Checks the signatures of batches, their records and lists of operations as one batch, which
+    /// costs less. This decides nothing: it only serves a checker that remembers valid signatures
+    /// for [`Gate::message`].
     pub fn check_ahead<'a>(&self, messages: impl Iterator<Item = &'a Message>) {
         let Some(committee) = self.roster.newest(self.node.shard) else { return };
         let under = self.under(&committee);
@@ -180,7 +202,12 @@ impl Gate {
             Message::Batch(batch, vote) => {
                 let mut items = under.gateway_signatures(batch, vote.as_deref())?;
                 if !certified.contains(&batch.header.digest()) {
-                    items.extend(batch.payments.iter().map(|p| (p.payment.payer, p.payment.id().0, p.signature)));
+                    items.extend(
+                        batch
+                            .payments
+                            .iter()
+                            .map(|p| (p.payment.payer, p.payment.id().0, p.signature)),
+                    );
                 }
                 Some(items)
             }
@@ -191,7 +218,9 @@ impl Gate {
             Message::Applied(applied) => {
                 Some(vec![under.item(applied.replica, applied.digest(), applied.signature)?])
             }
-            Message::Operations(operations) => Some(operations.iter().map(|signed| caller(signed).1).collect()),
+            Message::Operations(operations) => {
+                Some(operations.iter().map(|signed| caller(signed).1).collect())
+            }
             _ => None,
         };
         // Nobody is blamed for messages of an unknown committee, so they must cost nothing.
@@ -199,7 +228,8 @@ impl Gate {
         self.checker.check_all(&ours.filter_map(signatures).flatten().collect::<Vec<_>>());
     }
 
-    /// Checks a certified header. Of a closed committee only the last one counts, unless `takes_old`: its keys may have leaked since.
+    /// Checks a certified header. Of a closed committee only the last one counts, unless
+    /// `takes_old`: its keys may have leaked since.
     fn header(&self, certified: &CertifiedHeader, takes_old: bool) -> Result<(), Refused> {
         let (committee, is_old) = self.roster.signer_of(&certified.header)?;
         if is_old && !takes_old {
@@ -253,7 +283,11 @@ impl Under<'_> {
                 self.vote(vote)?;
                 for (_, refusal) in advice.iter() {
                     if let VoteRefusal::Locked(other) = refusal
-                        && !self.checker.check(&other.payment.payer, &other.payment.id().0, &other.signature)
+                        && !self.checker.check(
+                            &other.payment.payer,
+                            &other.payment.id().0,
+                            &other.signature,
+                        )
                     {
                         return Err(Refused::Signature("locked payment"));
                     }
@@ -290,7 +324,8 @@ impl Under<'_> {
             Message::Records(records) => self.records(records)?,
 
             Message::Operations(operations) => {
-                let is_ours = |signed: &SignedOperation| signed.operation.network == self.network.id;
+                let is_ours =
+                    |signed: &SignedOperation| signed.operation.network == self.network.id;
                 if !operations.iter().all(is_ours) {
                     return Err(Refused::Foreign("operation"));
                 }
@@ -318,8 +353,13 @@ impl Under<'_> {
         signature: Signature,
         what: &'static str,
     ) -> Result<(), Refused> {
-        let (key, digest, signature) = self.item(replica, digest, signature).ok_or(Refused::Foreign(what))?;
-        if self.checker.check_member(&key, &digest, &signature) { Ok(()) } else { Err(Refused::Signature(what)) }
+        let (key, digest, signature) =
+            self.item(replica, digest, signature).ok_or(Refused::Foreign(what))?;
+        if self.checker.check_member(&key, &digest, &signature) {
+            Ok(())
+        } else {
+            Err(Refused::Signature(what))
+        }
     }
 
     fn all(&self, items: &[Signed], what: &'static str) -> Result<(), Refused> {
@@ -332,20 +372,22 @@ impl Under<'_> {
 
     /// The gateway's own signatures of a batch and of its vote. `None` if the gateway is no member.
     fn gateway_signatures(&self, batch: &Batch, vote: Option<&Vote>) -> Option<Vec<Signed>> {
-        let mut items = vec![self.item(batch.header.gateway, batch.header.digest(), batch.signature)?];
+        let mut items =
+            vec![self.item(batch.header.gateway, batch.header.digest(), batch.signature)?];
         items.extend(vote.and_then(|vote| self.item(vote.replica, vote.digest(), vote.signature)));
         Some(items)
     }
 
-    /// The number of payments of a batch, if this certificate spares this replica from verifying their payers. Followers verify them all,
-    /// because they audit the committee.
+    /// The number of payments of a batch, if this certificate spares this replica from verifying
+    /// their payers. Followers verify them all, because they audit the committee.
     fn spares_payers(&self, certificate: &Certificate) -> Option<u16> {
         let (count, quorum) = (certificate.votes.first()?.bits.count(), self.committee.quorum());
         let is_in_triad = quorum == 2 && !self.node.is_follower();
         (is_in_triad && certificate.certified(count, quorum).is_full()).then_some(count)
     }
 
-    /// A batch and its gateway's vote. All signatures are checked together. Only if that fails is each checked alone.
+    /// A batch and its gateway's vote. All signatures are checked together. Only if that fails is
+    /// each checked alone.
     fn batch(&self, batch: &Batch, vote: Option<&Vote>) -> Result<BatchPayments, Refused> {
         let header = &batch.header;
         self.ours(&header.committee, "batch")?;
@@ -360,13 +402,25 @@ impl Under<'_> {
             return Err(Refused::Malformed("vote of a gateway"));
         }
         let mut items = self.gateway_signatures(batch, vote).ok_or(Refused::Foreign("batch"))?;
-        // A certificate serves only once. If the gateway sends the batch again, it wants this replica's vote.
+        // A certificate serves only once. If the gateway sends the batch again, it wants this
+        // replica's vote.
         let is_certified = self.certified.take(&digest.0) == Some(header.count);
-        let (own, payments) = (items.len(), BatchPayments { are_verified: !is_certified, ..BatchPayments::of(batch) });
+        let (own, payments) = (
+            items.len(),
+            BatchPayments { are_verified: !is_certified, ..BatchPayments::of(batch) },
+        );
         if payments.are_verified {
-            items.extend(batch.payments.iter().zip(&payments.ids).map(|(p, id)| (p.payment.payer, id.0, p.signature)));
+            items.extend(
+                batch
+                    .payments
+                    .iter()
+                    .zip(&payments.ids)
+                    .map(|(p, id)| (p.payment.payer, id.0, p.signature)),
+            );
         }
-        if vote.is_none_or(|vote| vote.committee == header.committee) && self.checker.check_all(&items) {
+        if vote.is_none_or(|vote| vote.committee == header.committee)
+            && self.checker.check_all(&items)
+        {
             return Ok(payments);
         }
         self.one(header.gateway, digest, batch.signature, "batch")?;
@@ -417,8 +471,12 @@ impl Under<'_> {
         self.one(vote.replica, vote.digest(), vote.signature, "vote for the log")
     }
 
-    /// Callers' signatures. An operation comes by itself and once more in its entry: those found valid are remembered.
-    fn callers<'a>(&self, operations: impl Iterator<Item = &'a SignedOperation>) -> Result<(), Refused> {
+    /// Callers' signatures. An operation comes by itself and once more in its entry: those found
+    /// valid are remembered.
+    fn callers<'a>(
+        &self,
+        operations: impl Iterator<Item = &'a SignedOperation>,
+    ) -> Result<(), Refused> {
         let unknown = operations.map(caller).filter(|(mark, _)| self.valid.held(mark).is_none());
         let (marks, items): (Vec<_>, Vec<_>) = unknown.unzip();
         self.all(&items, "operation")?;
@@ -446,7 +504,10 @@ impl Under<'_> {
 
     /// The signatures in a certificate. `None` if a voter is no member.
     fn votes(&self, certificate: &Certificate) -> Option<Vec<Signed>> {
-        certificate.votes().map(|vote| self.item(vote.replica, vote.digest(), vote.signature)).collect()
+        certificate
+            .votes()
+            .map(|vote| self.item(vote.replica, vote.digest(), vote.signature))
+            .collect()
     }
 
     fn applied(&self, applied: &Applied) -> Result<(), Refused> {
@@ -458,7 +519,11 @@ impl Under<'_> {
         self.ours(&report.committee, "report")?;
         let is_long = report.to_bytes().len() > Report::bytes_max(self.committee.quorum());
 
-        if !report.is_well_formed() || is_long || report.network != self.network.id || report.shard != self.node.shard {
+        if !report.is_well_formed()
+            || is_long
+            || report.network != self.network.id
+            || report.shard != self.node.shard
+        {
             return Err(Refused::Malformed("report"));
         }
         self.one(report.replica, report.digest(), report.signature, "report")
@@ -534,7 +599,9 @@ impl Under<'_> {
     /// Records must have this replica's own signature.
     fn records(&self, records: &Records) -> Result<(), Refused> {
         let me = self.node.replica;
-        let mine = |replica: ReplicaIndex| if replica == me { Ok(()) } else { Err(Refused::Foreign("records")) };
+        let mine = |replica: ReplicaIndex| {
+            if replica == me { Ok(()) } else { Err(Refused::Foreign("records")) }
+        };
         for vote in records.votes.iter() {
             mine(vote.replica)?;
             self.vote(vote)?;

@@ -33,14 +33,16 @@ pub(crate) struct Base<'a> {
     pub(crate) end: ShardEnd,
 }
 
-/// Sorts the exports by shard, in shard order. Hand-overs and headers carry their own proof, so those that do not verify are just ignored.
+/// Sorts the exports by shard, in shard order. Hand-overs and headers carry their own proof, so
+/// those that do not verify are just ignored.
 pub(crate) fn by_shard<'a>(
     network: &'a Network,
     exports: &'a [Named],
     checker: &'a dyn Checker,
 ) -> Result<Vec<Sources<'a>>, RestartError> {
     let roster = Roster::new(network);
-    let mut hand_overs: Vec<_> = exports.iter().flat_map(|(_, export)| &export.hand_overs).collect();
+    let mut hand_overs: Vec<_> =
+        exports.iter().flat_map(|(_, export)| &export.hand_overs).collect();
     hand_overs.sort_by_cached_key(|hand_over| (hand_over.header.epoch, hand_over.header.digest()));
     hand_overs.into_iter().for_each(|hand_over| drop(roster.take(hand_over, checker)));
 
@@ -50,17 +52,25 @@ pub(crate) fn by_shard<'a>(
         let succession = roster.of(shard).ok_or(RestartError::NoExport(shard))?;
         all.insert(
             shard,
-            Sources { shard, succession, exports: Vec::new(), seen: Vec::new(), checker, genesis_header },
+            Sources {
+                shard,
+                succession,
+                exports: Vec::new(),
+                seen: Vec::new(),
+                checker,
+                genesis_header,
+            },
         );
     }
     for named @ (name, export) in exports {
-        let sources = all.get_mut(&export.header().shard).filter(|_| export.header().network == network.id);
+        let sources =
+            all.get_mut(&export.header().shard).filter(|_| export.header().network == network.id);
         sources.ok_or_else(|| invalid(name, "it belongs to another network"))?.exports.push(named);
         for certified in &export.neighbours {
             let sources = all.get_mut(&certified.header.shard);
-            if let Some(sources) =
-                sources.filter(|of| certified.verify(of.succession.at(certified.header.epoch), checker).is_ok())
-            {
+            if let Some(sources) = sources.filter(|of| {
+                certified.verify(of.succession.at(certified.header.epoch), checker).is_ok()
+            }) {
                 sources.seen.push(certified);
             }
         }
@@ -75,10 +85,17 @@ fn invalid(name: &str, why: impl ToString) -> RestartError {
 impl<'a> Sources<'a> {
     /// Chooses the state whose header is among `chosen`, or else the newest one.
     pub(crate) fn choose(&self, chosen: &[Digest]) -> Result<Base<'a>, RestartError> {
-        self.exports.iter().try_for_each(|(name, export)| self.check_cut(export).map_err(|why| invalid(name, why)))?;
+        self.exports.iter().try_for_each(|(name, export)| {
+            self.check_cut(export).map_err(|why| invalid(name, why))
+        })?;
         let is_chosen = |export: &Export| chosen.contains(&export.header().digest());
         let rank = |export: &Export| {
-            (is_chosen(export), export.header().epoch, self.is_proven(export.header()), export.header().digest())
+            (
+                is_chosen(export),
+                export.header().epoch,
+                self.is_proven(export.header()),
+                export.header().digest(),
+            )
         };
         let best = self.exports.iter().max_by_key(|(_, export)| rank(export));
         let (name, export) = best.copied().ok_or(RestartError::NoExport(self.shard))?;
@@ -86,13 +103,19 @@ impl<'a> Sources<'a> {
 
         let signed = self.signed_headers();
         let own: BTreeMap<Epoch, Digest> = chain(export).collect();
-        let is_forked = signed.iter().any(|(epoch, digest)| own.get(epoch).is_some_and(|own| own != digest));
+        let is_forked =
+            signed.iter().any(|(epoch, digest)| own.get(epoch).is_some_and(|own| own != digest));
 
-        // Among so many seats, every quorum has an honest member, whose store has each final payment and operation.
+        // Among so many seats, every quorum has an honest member, whose store has each final
+        // payment and operation.
         let committee = self.succession.newest();
-        let needed =
-            committee.size().saturating_sub(committee.quorum()).saturating_add(committee.liars()).saturating_add(1);
-        let seats: BTreeSet<u8> = self.exports.iter().filter_map(|(_, export)| self.seat_of(export)).collect();
+        let needed = committee
+            .size()
+            .saturating_sub(committee.quorum())
+            .saturating_add(committee.liars())
+            .saturating_add(1);
+        let seats: BTreeSet<u8> =
+            self.exports.iter().filter_map(|(_, export)| self.seat_of(export)).collect();
         let newest = signed.last().map_or(epoch, |(newest, _)| epoch.max(*newest));
         let doubt = if is_forked {
             Some("it has forked".to_owned())
@@ -102,47 +125,75 @@ impl<'a> Sources<'a> {
             Some(format!("it has certified epoch {newest}, so its last epochs are lost"))
         } else {
             let text = format!(
-                "final payments may be missing: it takes the stores of {needed} seats to rule that out, and the exports have {} (followers and backups do not count)",
+                "final payments may be missing: it takes the stores of {needed} seats to rule \
+                 that out, and the exports have {} (followers and backups do not count)",
                 seats.len()
             );
             (seats.len() < needed).then_some(text)
         };
-        let end = ShardEnd { shard: self.shard.to_string(), epoch: epoch.0, header: digest.to_hex(), seats, doubt };
+        let end = ShardEnd {
+            shard: self.shard.to_string(),
+            epoch: epoch.0,
+            header: digest.to_hex(),
+            seats,
+            doubt,
+        };
         Ok(Base { name, export, last: LastHeader { epoch, digest, is_forked }, end })
     }
 
-    /// The doubt about a shard and the headers that the operators can choose from, unless there is no doubt or they have chosen.
+    /// The doubt about a shard and the headers that the operators can choose from, unless there is
+    /// no doubt or they have chosen.
     pub(crate) fn undecided(&self, base: &Base<'_>, chosen: &[Digest]) -> Option<String> {
         let doubt = base.end.doubt.as_ref().filter(|_| !chosen.contains(&base.last.digest))?;
         let line = |(name, export): &&Named| {
-            format!("\n    {} is epoch {}, in {name}", export.header().digest().to_hex(), export.header().epoch)
+            format!(
+                "\n    {} is epoch {}, in {name}",
+                export.header().digest().to_hex(),
+                export.header().epoch
+            )
         };
-        Some(format!("\n  shard {}: {doubt}{}", self.shard, self.exports.iter().map(line).collect::<String>()))
+        Some(format!(
+            "\n  shard {}: {doubt}{}",
+            self.shard,
+            self.exports.iter().map(line).collect::<String>()
+        ))
     }
 
     /// Builds the ledger of a chosen state, and verifies that its header commits to it.
-    pub(crate) fn open(&self, base: &Base<'_>, genesis: &Genesis) -> Result<ShardLedger, RestartError> {
+    pub(crate) fn open(
+        &self,
+        base: &Base<'_>,
+        genesis: &Genesis,
+    ) -> Result<ShardLedger, RestartError> {
         let name = base.name;
         let (parts, contents) = (base.export.opening.parts, base.export.contents.clone());
         let ledger = ShardLedger::from_contents(genesis, self.shard, contents, parts.log.position);
         let ledger = ledger.map_err(|error| invalid(name, error))?;
-        let (accounts, supply, objects, position) = (parts.accounts, parts.supply, parts.objects, parts.log.position);
+        let (accounts, supply, objects, position) =
+            (parts.accounts, parts.supply, parts.objects, parts.log.position);
         if ledger.start_state() != (StartState { accounts, supply, objects, position }) {
             return Err(invalid(name, "its accounts and objects are not those of its header"));
         }
         Ok(ledger)
     }
 
-    /// The seat whose votes a store has. There is none for a follower, an imported snapshot, a key that has lost its seat, and an old copy
-    /// of a store whose key is known to have signed a later header.
+    /// The seat whose votes a store has. There is none for a follower, an imported snapshot, a key
+    /// that has lost its seat, and an old copy of a store whose key is known to have signed a later
+    /// header.
     fn seat_of(&self, export: &Export) -> Option<u8> {
         let report = export.report.as_ref().filter(|report| report.shard == self.shard)?;
         let key = self.succession.newest().keys(report.replica)?.ed25519;
-        let all = self.exports.iter().map(|(_, other)| &other.opening.certified).chain(self.seen.iter().copied());
+        let all = self
+            .exports
+            .iter()
+            .map(|(_, other)| &other.opening.certified)
+            .chain(self.seen.iter().copied());
         let mut later = all.filter(|certified| certified.header.epoch > export.header().epoch);
-        let is_copy =
-            later.any(|certified| certified.signatures.iter().any(|signature| signature.replica == report.replica));
-        (self.checker.check(&key, &report.digest(), &report.signature) && !is_copy).then_some(report.replica.0)
+        let is_copy = later.any(|certified| {
+            certified.signatures.iter().any(|signature| signature.replica == report.replica)
+        });
+        (self.checker.check(&key, &report.digest(), &report.signature) && !is_copy)
+            .then_some(report.replica.0)
     }
 
     /// Checks that the small parts of an export fit its header.
@@ -150,43 +201,62 @@ impl<'a> Sources<'a> {
         let header = export.header();
         export.opening.check().map_err(|error| error.to_string())?;
         if header.rules > Rules::NEWEST {
-            return Err(format!("its state follows rules {}, which need a newer release", header.rules));
+            return Err(format!(
+                "its state follows rules {}, which need a newer release",
+                header.rules
+            ));
         }
         let committee = self.succession.at(header.epoch);
-        let is_decided = export.decision.as_ref().map_or(header == self.genesis_header, |decision| {
-            (decision.value.epoch, decision.value.dense) == (header.epoch, header.dense)
-                && decision.is_well_formed(committee.quorum())
-                && decision.commits.is_signed(committee, self.checker)
-        });
+        let is_decided =
+            export.decision.as_ref().map_or(header == self.genesis_header, |decision| {
+                (decision.value.epoch, decision.value.dense) == (header.epoch, header.dense)
+                    && decision.is_well_formed(committee.quorum())
+                    && decision.commits.is_signed(committee, self.checker)
+            });
         if is_decided { Ok(()) } else { Err("no quorum has decided its cut".to_owned()) }
     }
 
-    /// Whether an honest replica has signed a header: at least two seats have, and more than the committee bears liars. A store that stopped right after a cut
-    /// has only its own signature, so those of all exports count together.
+    /// Whether an honest replica has signed a header: at least two seats have, and more than the
+    /// committee bears liars. A store that stopped right after a cut has only its own signature, so
+    /// those of all exports count together.
     fn is_proven(&self, header: &SnapshotHeader) -> bool {
         let committee = self.succession.at(header.epoch);
         let (digest, message) = (header.digest(), self.checker.header_message(header));
-        let all = self.exports.iter().map(|(_, export)| &export.opening.certified).chain(self.seen.iter().copied());
-        let signatures =
-            all.filter(|certified| certified.header == *header).flat_map(|certified| certified.signatures.iter());
-        let valid = signatures.filter(|signature| signature.is_valid(committee, &digest, &message, self.checker));
+        let all = self
+            .exports
+            .iter()
+            .map(|(_, export)| &export.opening.certified)
+            .chain(self.seen.iter().copied());
+        let signatures = all
+            .filter(|certified| certified.header == *header)
+            .flat_map(|certified| certified.signatures.iter());
+        let valid = signatures
+            .filter(|signature| signature.is_valid(committee, &digest, &message, self.checker));
         let signers: BTreeSet<_> = valid.map(|signature| signature.replica).collect();
-        header == self.genesis_header || (header.is_of(committee) && signers.len() > committee.liars().max(1))
+        header == self.genesis_header
+            || (header.is_of(committee) && signers.len() > committee.liars().max(1))
     }
 
     /// The epochs and digests of all headers that the shard is known to have signed.
     fn signed_headers(&self) -> BTreeSet<(Epoch, Digest)> {
-        let proven = self.exports.iter().map(|(_, export)| export).filter(|export| self.is_proven(export.header()));
-        let seen = self.seen.iter().map(|certified| (certified.header.epoch, certified.header.digest()));
+        let proven = self
+            .exports
+            .iter()
+            .map(|(_, export)| export)
+            .filter(|export| self.is_proven(export.header()));
+        let seen =
+            self.seen.iter().map(|certified| (certified.header.epoch, certified.header.digest()));
         proven.flat_map(chain).chain(seen).collect()
     }
 }
 
-/// The epochs and digests of an export's header, and of the earlier ones as far as they form a chain.
+/// The epochs and digests of an export's header, and of the earlier ones as far as they form a
+/// chain.
 fn chain(export: &Export) -> impl Iterator<Item = (Epoch, Digest)> {
     let mut expected = export.header().digest();
     std::iter::once(export.header()).chain(&export.earlier).map_while(move |header| {
         let digest = header.digest();
-        (std::mem::replace(&mut expected, header.predecessor) == digest).then_some((header.epoch, digest))
+        (std::mem::replace(&mut expected, header.predecessor) == digest)
+            .then_some((header.epoch, digest))
     })
 }

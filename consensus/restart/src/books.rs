@@ -1,7 +1,8 @@
 //! The accounts of the whole network during the last cut.
 //!
-//! Shards no longer wait for each other, so every credit reaches its payee at once. Balances are signed, because a payment that another shard
-//! has credited must be debited even if the money that funded it is lost.
+//! Shards no longer wait for each other, so every credit reaches its payee at once. Balances are
+//! signed, because a payment that another shard has credited must be debited even if the money that
+//! funded it is lost.
 
 use crate::report::Reason;
 use smt_ledger::Account;
@@ -10,7 +11,8 @@ use smt_types::{Address, Amount, Genesis, PaymentId, Seq, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// How much speaks for a payment. Of two payments at one seq, the one with the stronger claim is made.
+/// How much speaks for a payment. Of two payments at one seq, the one with the stronger claim is
+/// made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Claim {
     /// A quorum has voted for it.
@@ -53,8 +55,12 @@ impl<'a> Books<'a> {
 
     /// Adds the accounts of a base state.
     pub(crate) fn open(&mut self, accounts: &[(Address, Account)]) {
-        let position = |account: &Account| Position { balance: account.balance.0.into(), next_seq: account.next_seq };
-        self.accounts.extend(accounts.iter().map(|(address, account)| (*address, position(account))));
+        let position = |account: &Account| Position {
+            balance: account.balance.0.into(),
+            next_seq: account.next_seq,
+        };
+        self.accounts
+            .extend(accounts.iter().map(|(address, account)| (*address, position(account))));
     }
 
     pub(crate) fn position(&self, address: &Address) -> Position {
@@ -106,33 +112,39 @@ impl<'a> Books<'a> {
         self.early.values().flatten()
     }
 
-    /// Whether the sender of a waiting message has got its refusal from a lost cut. Then this takes the money back from the receiver.
+    /// Whether the sender of a waiting message has got its refusal from a lost cut. Then this takes
+    /// the money back from the receiver.
     pub(crate) fn is_refused(&mut self, message: &Credit) -> bool {
-        let is_refusal =
-            |reply: &Credit| matches!(reply.content, Content::Refusal(..)) && reply.amount == message.amount;
+        let is_refusal = |reply: &Credit| {
+            matches!(reply.content, Content::Refusal(..)) && reply.amount == message.amount
+        };
         let refusal = self.take_early(&message.payment.reply(), is_refusal);
         refusal.inspect(|refusal| self.take(refusal.payer, refusal.amount)).is_some()
     }
 
-    /// Proposes a key's payment for the last cut. Returns `false` if its seq has been passed already.
+    /// Proposes a key's payment for the last cut. Returns `false` if its seq has been passed
+    /// already.
     pub(crate) fn propose(&mut self, payment: Credit, claim: Claim) -> bool {
         let is_open = payment.seq >= self.position(&payment.payer).next_seq;
         if is_open {
-            let rivals = self.candidates.entry(Slot { payer: payment.payer, seq: payment.seq }).or_default();
+            let rivals =
+                self.candidates.entry(Slot { payer: payment.payer, seq: payment.seq }).or_default();
             let (known, _) = rivals.entry(payment.payment).or_insert((claim, payment));
             *known = claim.max(*known);
         }
         is_open
     }
 
-    /// Makes all proposed payments that continue their payers' seqs and are funded, and then all that have been credited. Returns the others,
-    /// each with the reason.
+    /// Makes all proposed payments that continue their payers' seqs and are funded, and then all
+    /// that have been credited. Returns the others, each with the reason.
     pub(crate) fn make_payments(&mut self) -> Vec<(Credit, Reason)> {
         self.make_funded(self.candidates.keys().map(|slot| slot.payer).collect());
         let slots: Vec<Slot> = self.candidates.keys().copied().collect();
         for slot in slots {
             let next = self.position(&slot.payer).next_seq;
-            if let Some((Claim::Credited, payment)) = self.winner(&slot).filter(|_| slot.seq >= next) {
+            if let Some((Claim::Credited, payment)) =
+                self.winner(&slot).filter(|_| slot.seq >= next)
+            {
                 self.skipped.extend((next < slot.seq).then_some((slot.payer, next.0..slot.seq.0)));
                 self.make(payment);
                 self.make_funded(BTreeSet::from([slot.payer]));
@@ -151,21 +163,27 @@ impl<'a> Books<'a> {
         left_out
     }
 
-    /// Makes the next payments of these payers while they are funded, and then those that they have funded in turn.
+    /// Makes the next payments of these payers while they are funded, and then those that they have
+    /// funded in turn.
     fn make_funded(&mut self, mut payers: BTreeSet<Address>) {
         while let Some(payer) = payers.pop_first() {
             let Position { balance, next_seq } = self.position(&payer);
             let Some((_, payment)) = self.winner(&Slot { payer, seq: next_seq }) else { continue };
-            if balance >= i128::from(payment.amount.0).saturating_add(self.genesis.limits.fee().0.into()) {
+            if balance
+                >= i128::from(payment.amount.0).saturating_add(self.genesis.limits.fee().0.into())
+            {
                 payers.extend(
-                    [payer, payment.payee].into_iter().chain(self.genesis.fee_account(payer.shard(self.genesis.level))),
+                    [payer, payment.payee]
+                        .into_iter()
+                        .chain(self.genesis.fee_account(payer.shard(self.genesis.level))),
                 );
                 self.make(payment);
             }
         }
     }
 
-    /// The payment with the strongest claim to a slot. There is none if two are equal, which takes a fork.
+    /// The payment with the strongest claim to a slot. There is none if two are equal, which takes
+    /// a fork.
     fn winner(&self, slot: &Slot) -> Option<(Claim, Credit)> {
         let rivals = self.candidates.get(slot)?;
         let strongest = rivals.values().map(|(claim, _)| *claim).max()?;
@@ -174,8 +192,12 @@ impl<'a> Books<'a> {
     }
 
     fn make(&mut self, payment: Credit) {
-        self.candidates.entry(Slot { payer: payment.payer, seq: payment.seq }).or_default().remove(&payment.payment);
-        self.accounts.entry(payment.payer).or_default().next_seq = Seq(payment.seq.0.saturating_add(1));
+        self.candidates
+            .entry(Slot { payer: payment.payer, seq: payment.seq })
+            .or_default()
+            .remove(&payment.payment);
+        self.accounts.entry(payment.payer).or_default().next_seq =
+            Seq(payment.seq.0.saturating_add(1));
         self.made.push(payment.clone());
         self.send(payment);
     }

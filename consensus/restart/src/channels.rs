@@ -1,7 +1,8 @@
 //! Compares the two ends of every channel between shards.
 //!
-//! Usually the sender is ahead, and the credits in between are in flight. If the sender has lost cuts, the receiver can be ahead instead. After
-//! a fork, both can have credits that the other lacks. One walk covers all three cases: it steps back from both ends until they meet.
+//! Usually the sender is ahead, and the credits in between are in flight. If the sender has lost
+//! cuts, the receiver can be ahead instead. After a fork, both can have credits that the other
+//! lacks. One walk covers all three cases: it steps back from both ends until they meet.
 
 use crate::base::{Base, Named, Sources};
 use smt_consensus::routes::Routes;
@@ -12,22 +13,25 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Where the ends of the channels differ.
 #[derive(Default)]
 pub(crate) struct Differences {
-    /// The credits that a base state has sent and the next one has not consumed. Those between two accounts are in their order.
+    /// The credits that a base state has sent and the next one has not consumed. Those between two
+    /// accounts are in their order.
     pub(crate) in_flight: Vec<Credit>,
     /// The credits that a base state has consumed although the one before has not sent them.
     pub(crate) early: Vec<Credit>,
     /// The credits that a shard has certified after its base state.
     pub(crate) later: Vec<Credit>,
-    /// The channels whose parcels are missing, each with the money that was sent less the money that was received.
+    /// The channels whose parcels are missing, each with the money that was sent less the money
+    /// that was received.
     pub(crate) unexplained: Vec<(ShardAddress, ShardAddress, i128)>,
 }
 
-/// The parcels of all exports by their hashes. A hash commits to its parcel, so it does not matter which export had it.
+/// The parcels of all exports by their hashes. A hash commits to its parcel, so it does not matter
+/// which export had it.
 struct Parcels<'a>(BTreeMap<Digest, &'a Parcel>);
 
 impl Parcels<'_> {
-    /// Steps back from both points of a channel until they meet or a parcel is missing. Returns where each has got to, with the credits that
-    /// it has passed, the oldest first.
+    /// Steps back from both points of a channel until they meet or a parcel is missing. Returns
+    /// where each has got to, with the credits that it has passed, the oldest first.
     fn walk(&self, ends: [Channel; 2]) -> [(Channel, Vec<Credit>); 2] {
         let mut sides = ends.map(|end| (end, Vec::new()));
         loop {
@@ -44,7 +48,11 @@ impl Parcels<'_> {
 }
 
 /// Compares all channels. `shards` has the sources and the base of every shard.
-pub(crate) fn compare(shards: &[(Sources<'_>, Base<'_>)], exports: &[Named], routes: Routes) -> Differences {
+pub(crate) fn compare(
+    shards: &[(Sources<'_>, Base<'_>)],
+    exports: &[Named],
+    routes: Routes,
+) -> Differences {
     let all = exports.iter().flat_map(|(_, export)| &export.parcels);
     let parcels = Parcels(all.map(|parcel| (parcel.after().chain, parcel)).collect());
     let mut ends: BTreeMap<(ShardAddress, ShardAddress), [Channel; 2]> = BTreeMap::new();
@@ -60,10 +68,16 @@ pub(crate) fn compare(shards: &[(Sources<'_>, Base<'_>)], exports: &[Named], rou
     let (mut differences, mut in_flight) = (Differences::default(), Vec::new());
     for (&(source, destination), &ends) in &ends {
         let [(sent, sent_only), (received, received_only)] = parcels.walk(ends);
-        in_flight.extend(sent_only.into_iter().map(|credit| (hops_left(routes, destination, &credit), credit)));
+        in_flight.extend(
+            sent_only.into_iter().map(|credit| (hops_left(routes, destination, &credit), credit)),
+        );
         differences.early.extend(received_only);
         if sent != received {
-            differences.unexplained.push((source, destination, sent.sum.wrapping_sub(received.sum).cast_signed()));
+            differences.unexplained.push((
+                source,
+                destination,
+                sent.sum.wrapping_sub(received.sum).cast_signed(),
+            ));
         }
     }
     // Of two credits on one route, the older one is further along.
@@ -71,9 +85,12 @@ pub(crate) fn compare(shards: &[(Sources<'_>, Base<'_>)], exports: &[Named], rou
     differences.in_flight = in_flight.into_iter().map(|(_, credit)| credit).collect();
 
     for (sources, base) in shards {
-        let later = sources.seen.iter().filter(|certified| certified.header.epoch > base.last.epoch);
+        let later =
+            sources.seen.iter().filter(|certified| certified.header.epoch > base.last.epoch);
         let mut walked = BTreeSet::new();
-        for link in later.flat_map(|certified| certified.changes.0.iter()).filter(|link| walked.insert(link.sent.chain))
+        for link in later
+            .flat_map(|certified| certified.changes.0.iter())
+            .filter(|link| walked.insert(link.sent.chain))
         {
             let [sent, _] = ends.get(&(sources.shard, link.peer)).copied().unwrap_or_default();
             // A header on the other side of a fork does not lead back to the base state.
@@ -90,5 +107,7 @@ pub(crate) fn compare(shards: &[(Sources<'_>, Base<'_>)], exports: &[Named], rou
 /// How many more shards a credit would have to enter after `here`.
 fn hops_left(routes: Routes, here: ShardAddress, credit: &Credit) -> usize {
     let home = credit.payee.shard(here.level());
-    std::iter::successors(Some(here), |at| Some(routes.next(*at, home))).take_while(|at| *at != home).count()
+    std::iter::successors(Some(here), |at| Some(routes.next(*at, home)))
+        .take_while(|at| *at != home)
+        .count()
 }

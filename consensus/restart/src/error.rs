@@ -10,7 +10,9 @@ use smt_types::{Digest, Epoch, ShardAddress};
 #[non_exhaustive]
 pub enum RestartError {
     /// A store lacks a record that every store has.
-    #[error("the store is damaged: it lacks the header of its newest cut, which is that of epoch {0}")]
+    #[error(
+        "the store is damaged: it lacks the header of its newest cut, which is that of epoch {0}"
+    )]
     Store(Epoch),
     /// An export contradicts itself or the genesis.
     #[error("the export {name} is damaged or forged, so leave it out: {why}")]
@@ -25,24 +27,29 @@ pub enum RestartError {
     Receipt(String, #[source] ReceiptError),
     /// A shard has no export.
     #[error(
-        "there is no export of shard {0}. The store of any replica or follower will do, and so will one that `smt-node snapshot import` \
-         has made from a backup"
+        "there is no export of shard {0}. The store of any replica or follower will do, and so \
+         will one that `smt-node snapshot import` has made from a backup"
     )]
     NoExport(ShardAddress),
     /// The exports leave doubt about the state of some shards. The text has a paragraph for each.
     #[error(
-        "the exports leave doubt about where these shards have ended:{0}\nAdd more exports if there are any. Otherwise choose the header \
-         from which each of these shards goes on, and list them as `headers = [\"HEADER\"]` in the table [restart]"
+        "the exports leave doubt about where these shards have ended:{0}\nAdd more exports if \
+         there are any. Otherwise choose the header from which each of these shards goes on, and \
+         list them as `headers = [\"HEADER\"]` in the table [restart]"
     )]
     Undecided(String),
     /// A chosen header belongs to no export, or is the second one of its shard.
-    #[error("restart.headers names {0}, but it must name the header of an export, and at most one for each shard")]
+    #[error(
+        "restart.headers names {0}, but it must name the header of an export, and at most one for \
+         each shard"
+    )]
     Header(Digest),
     /// Money does not add up. The text lists the discrepancies.
     #[error(
-        "the exports do not explain all money:{discrepancies}\nMore exports or receipts may explain it, and so may exports that are made with \
-         --all-credits. Otherwise decide who bears it: add `adjustments = {{ ADDRESS = AMOUNT }}` to the table [restart], with amounts that \
-         add up to {missing}"
+        "the exports do not explain all money:{discrepancies}\nMore exports or receipts may \
+         explain it, and so may exports that are made with --all-credits. Otherwise decide who \
+         bears it: add `adjustments = {{ ADDRESS = AMOUNT }}` to the table [restart], with \
+         amounts that add up to {missing}"
     )]
     Unsettled {
         /// One line for each.

@@ -1,4 +1,5 @@
-//! An export: all that a stopped store knows and a restart needs. It holds no secret key, and nothing in it is trusted.
+//! An export: all that a stopped store knows and a restart needs. It holds no secret key, and
+//! nothing in it is trusted.
 
 use crate::error::RestartError;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -15,14 +16,16 @@ use smt_types::vote::Vote;
 use smt_types::{Batch, Bounded, Canonical, Digest, Epoch, HandOver, ShardAddress, SnapshotHeader};
 use std::collections::BTreeSet;
 
-/// The bytes of delivered credits that an export usually keeps of each channel. They explain the money of a neighbour whose surviving store
-/// is behind, for about 100,000 payments.
+/// The bytes of delivered credits that an export usually keeps of each channel. They explain the
+/// money of a neighbour whose surviving store is behind, for about 100,000 payments.
 pub const RECENT_CREDIT_BYTES: usize = 16 << 20;
 
-/// The number of earlier headers in an export. Two exports show a fork if they are no further apart.
+/// The number of earlier headers in an export. Two exports show a fork if they are no further
+/// apart.
 const EARLIER_HEADERS: usize = 4_096;
 
-/// The number of cuts whose batches are exported too. The receipt of such a payment can name a later epoch than that of its cut.
+/// The number of cuts whose batches are exported too. The receipt of such a payment can name a
+/// later epoch than that of its cut.
 const RECENT_CUTS: u64 = 3;
 
 /// What one store knows about its shard's end.
@@ -30,11 +33,13 @@ const RECENT_CUTS: u64 = 3;
 pub struct Export {
     /// The seat or follower whose store it was.
     pub node: NodeId,
-    /// The header of the newest cut, with the parts of its state. It may have fewer signatures than a quorum.
+    /// The header of the newest cut, with the parts of its state. It may have fewer signatures than
+    /// a quorum.
     pub opening: Opening,
     /// The decision of that cut; `None` at epoch 0.
     pub decision: Option<Decision>,
-    /// The newest report that the store's replica has signed. It shows that this is the store with which a seat has voted.
+    /// The newest report that the store's replica has signed. It shows that this is the store with
+    /// which a seat has voted.
     pub report: Option<Report>,
     /// The headers before it, the newest first.
     pub earlier: Vec<SnapshotHeader>,
@@ -55,7 +60,8 @@ pub struct Export {
 }
 
 impl Export {
-    /// Reads the store of `node`. It keeps all credits that have not been delivered, and `credit_bytes` of the others for each channel.
+    /// Reads the store of `node`. It keeps all credits that have not been delivered, and
+    /// `credit_bytes` of the others for each channel.
     ///
     /// # Errors
     /// [`RestartError::Ledger`] or [`RestartError::Store`] if the store is damaged.
@@ -67,11 +73,15 @@ impl Export {
     ) -> Result<Export, RestartError> {
         let ledger = ShardLedger::open(node.shard, store)?;
         let epoch = ledger.epoch();
-        let certified = newest_header(store, network, node.shard, epoch).ok_or(RestartError::Store(epoch))?;
+        let certified =
+            newest_header(store, network, node.shard, epoch).ok_or(RestartError::Store(epoch))?;
         let decision = stored::decision(store, epoch);
-        let earlier =
-            (1..epoch.0).rev().take(EARLIER_HEADERS).map_while(|epoch| stored::own_header(store, Epoch(epoch)));
-        let (term, end) = (decision.as_ref().map_or(Epoch(0), |cut| cut.value.log.term), ledger.parts().log);
+        let earlier = (1..epoch.0)
+            .rev()
+            .take(EARLIER_HEADERS)
+            .map_while(|epoch| stored::own_header(store, Epoch(epoch)));
+        let (term, end) =
+            (decision.as_ref().map_or(Epoch(0), |cut| cut.value.log.term), ledger.parts().log);
         let hand_overs = stored::rows(store, Column::HandOver, &[], &[]);
 
         let (mut parcels, mut neighbours) = (Vec::new(), Vec::new());
@@ -79,12 +89,35 @@ impl Export {
         for peer in network.routes.adjacent(node.shard) {
             let remote = remotes.get(&peer).copied().unwrap_or_default();
             let linked = stored::header(store, peer, remote.linked);
-            let offered =
-                linked.as_ref().and_then(|linked| linked.changes.with(node.shard)).map(|link| link.sent.count);
+            let offered = linked
+                .as_ref()
+                .and_then(|linked| linked.changes.with(node.shard))
+                .map(|link| link.sent.count);
             let (sent, received) = (ledger.outbox(peer).count, ledger.cursor(peer).count);
-            parcels.extend(newest_parcels(store, Column::Outbox, peer, remote.consumed, sent, credit_bytes));
-            parcels.extend(newest_parcels(store, Column::Inbox, peer, received, received, credit_bytes));
-            parcels.extend(newest_parcels(store, Column::Inbox, peer, received, offered.unwrap_or(0), 0));
+            parcels.extend(newest_parcels(
+                store,
+                Column::Outbox,
+                peer,
+                remote.consumed,
+                sent,
+                credit_bytes,
+            ));
+            parcels.extend(newest_parcels(
+                store,
+                Column::Inbox,
+                peer,
+                received,
+                received,
+                credit_bytes,
+            ));
+            parcels.extend(newest_parcels(
+                store,
+                Column::Inbox,
+                peer,
+                received,
+                offered.unwrap_or(0),
+                0,
+            ));
             neighbours.extend(linked.into_iter().chain(stored::header(store, peer, remote.newest)));
         }
         Ok(Export {
@@ -96,7 +129,9 @@ impl Export {
                 .take(EARLIER_HEADERS)
                 .find_map(|epoch| stored::reports(store, Epoch(epoch)).pop()),
             earlier: earlier.map(|own| own.header).collect(),
-            hand_overs: hand_overs.filter_map(|(_, value)| HandOver::from_bytes(&value, value.len()).ok()).collect(),
+            hand_overs: hand_overs
+                .filter_map(|(_, value)| HandOver::from_bytes(&value, value.len()).ok())
+                .collect(),
             batches: batches(store, epoch),
             entries: stored::entries_from(store, term, end.position.saturating_add(1)).collect(),
             fixed: stored::log_proof(store),
@@ -113,35 +148,53 @@ impl Export {
     }
 }
 
-/// The header of the newest cut, with a quorum's signatures if the store has them, and otherwise with its own.
-fn newest_header(store: &dyn Reader, network: &Network, shard: ShardAddress, epoch: Epoch) -> Option<CertifiedHeader> {
+/// The header of the newest cut, with a quorum's signatures if the store has them, and otherwise
+/// with its own.
+fn newest_header(
+    store: &dyn Reader,
+    network: &Network,
+    shard: ShardAddress,
+    epoch: Epoch,
+) -> Option<CertifiedHeader> {
     if epoch == Epoch(0) {
         let header = network.genesis_headers_in(shard).first()?.clone();
-        return Some(CertifiedHeader { header, changes: LinkChanges::default(), signatures: Bounded::default() });
+        return Some(CertifiedHeader {
+            header,
+            changes: LinkChanges::default(),
+            signatures: Bounded::default(),
+        });
     }
     stored::header(store, shard, epoch).or_else(|| {
         let own = stored::own_header(store, epoch)?;
-        let signatures = Bounded::truncated(own.signed.into_iter().map(|signed| signed.signature).collect());
+        let signatures =
+            Bounded::truncated(own.signed.into_iter().map(|signed| signed.signature).collect());
         Some(CertifiedHeader { header: own.header, changes: own.changes, signatures })
     })
 }
 
 /// The batches that are still open, and those of the last cuts.
 fn batches(store: &dyn Reader, epoch: Epoch) -> Vec<(Batch, Vec<Vote>)> {
-    let live = stored::rows(store, Column::Live, &[], &[]).filter_map(|(key, _)| key.try_into().ok().map(Digest));
+    let live = stored::rows(store, Column::Live, &[], &[])
+        .filter_map(|(key, _)| key.try_into().ok().map(Digest));
     let mut digests: BTreeSet<Digest> = live.collect();
-    for cut in (0..RECENT_CUTS).filter_map(|back| stored::decision(store, Epoch(epoch.0.checked_sub(back)?))) {
+    for cut in (0..RECENT_CUTS)
+        .filter_map(|back| stored::decision(store, Epoch(epoch.0.checked_sub(back)?)))
+    {
         digests.extend(cut.value.bits.iter().map(|bits| bits.header));
     }
     let with_votes = |digest: &Digest| {
         let (batch, own) = stored::batch(store, digest)?;
         let certificates = stored::certificates(store, digest);
-        Some((batch, certificates.iter().flat_map(|certificate| certificate.votes()).chain(own).collect()))
+        Some((
+            batch,
+            certificates.iter().flat_map(|certificate| certificate.votes()).chain(own).collect(),
+        ))
     };
     digests.iter().filter_map(with_votes).collect()
 }
 
-/// The parcels of a channel before credit number `end`, the newest first: all from number `first` on, and then about `bytes` more.
+/// The parcels of a channel before credit number `end`, the newest first: all from number `first`
+/// on, and then about `bytes` more.
 fn newest_parcels(
     store: &dyn Reader,
     column: Column,
@@ -152,7 +205,8 @@ fn newest_parcels(
 ) -> Vec<Parcel> {
     let mut parcels = Vec::new();
     while (end > first || bytes > 0)
-        && let Some(parcel) = end.checked_sub(1).and_then(|number| stored::parcel(store, column, peer, number))
+        && let Some(parcel) =
+            end.checked_sub(1).and_then(|number| stored::parcel(store, column, peer, number))
     {
         if end <= first {
             bytes = bytes.saturating_sub(borsh::object_length(&parcel).unwrap_or(usize::MAX));

@@ -1,4 +1,5 @@
-//! The last cut of the old network: one cut for all its shards together, which leaves nothing in flight.
+//! The last cut of the old network: one cut for all its shards together, which leaves nothing in
+//! flight.
 
 use crate::base::{self, Base, Sources};
 use crate::books::{Books, Claim};
@@ -13,7 +14,9 @@ use smt_types::credit::Credit;
 use smt_types::genesis::LastHeader;
 use smt_types::log::Entry;
 use smt_types::receipt::ReceiptError;
-use smt_types::{Address, Amount, Checker, Digest, Genesis, Receipt, ReplicaKeys, Rules, ShardAddress};
+use smt_types::{
+    Address, Amount, Checker, Digest, Genesis, Receipt, ReplicaKeys, Rules, ShardAddress,
+};
 use std::collections::BTreeMap;
 
 /// The most discrepancies that an error lists.
@@ -30,7 +33,8 @@ pub struct Inputs<'a> {
     pub network: &'a Network,
     /// The exports, each with a name for errors. Neither the names nor the order change the result.
     pub exports: &'a [(String, Export)],
-    /// Receipts that users have handed in, each with a name too. They can bring back payments that no store has.
+    /// Receipts that users have handed in, each with a name too. They can bring back payments that
+    /// no store has.
     pub receipts: &'a [(String, Receipt)],
     /// Verifies all signatures.
     pub checker: &'a dyn Checker,
@@ -41,9 +45,11 @@ pub struct Inputs<'a> {
 pub struct Choices {
     /// The digests of headers from which shards go on, although the exports leave doubt about them.
     pub headers: Vec<Digest>,
-    /// The changes of balances that settle all discrepancies; `None` if the operators have not seen any.
+    /// The changes of balances that settle all discrepancies; `None` if the operators have not seen
+    /// any.
     pub adjustments: Option<BTreeMap<Address, i64>>,
-    /// Whether the result is only a development copy. That takes the newest states, and leaves discrepancies unsettled.
+    /// Whether the result is only a development copy. That takes the newest states, and leaves
+    /// discrepancies unsettled.
     pub is_copy: bool,
 }
 
@@ -68,10 +74,12 @@ pub struct LastCut {
 }
 
 impl LastCut {
-    /// Verifies and unites the exports, and executes the last cut. Cost: some microseconds for each account and row of the network.
+    /// Verifies and unites the exports, and executes the last cut. Cost: some microseconds for each
+    /// account and row of the network.
     ///
     /// # Errors
-    /// [`RestartError`] for invalid inputs, and for anything that the operators have to decide first.
+    /// [`RestartError`] for invalid inputs, and for anything that the operators have to decide
+    /// first.
     pub fn execute(inputs: Inputs<'_>, choices: &Choices) -> Result<LastCut, RestartError> {
         let Inputs { genesis, genesis_hash, network, exports, checker, .. } = inputs;
         let mut shards = Vec::new();
@@ -80,22 +88,31 @@ impl LastCut {
             shards.push((sources, base));
         }
         let last_headers: Vec<LastHeader> = shards.iter().map(|(_, base)| base.last).collect();
-        if let Some(unused) =
-            choices.headers.iter().find(|digest| last_headers.iter().all(|last| last.digest != **digest))
+        if let Some(unused) = choices
+            .headers
+            .iter()
+            .find(|digest| last_headers.iter().all(|last| last.digest != **digest))
         {
             return Err(RestartError::Header(*unused));
         }
-        let undecided: String =
-            shards.iter().filter_map(|(sources, base)| sources.undecided(base, &choices.headers)).collect();
+        let undecided: String = shards
+            .iter()
+            .filter_map(|(sources, base)| sources.undecided(base, &choices.headers))
+            .collect();
         if !undecided.is_empty() && !choices.is_copy {
             return Err(RestartError::Undecided(undecided));
         }
-        let Differences { in_flight, early, later, unexplained } = channels::compare(&shards, exports, network.routes);
+        let Differences { in_flight, early, later, unexplained } =
+            channels::compare(&shards, exports, network.routes);
         let mut cut = Cut {
             inputs,
             books: Books::new(genesis, early),
             entries: Vec::new(),
-            report: Report { continues: genesis_hash.to_hex(), delivered: in_flight.len(), ..Report::default() },
+            report: Report {
+                continues: genesis_hash.to_hex(),
+                delivered: in_flight.len(),
+                ..Report::default()
+            },
         };
         shards.iter().for_each(|(_, base)| cut.books.open(&base.export.contents.accounts));
         in_flight.into_iter().for_each(|credit| cut.books.deliver(credit));
@@ -111,11 +128,14 @@ impl LastCut {
         waiting.append(&mut cut.books.brought);
         waiting.retain(|credit| credit.is_reply() || !cut.books.is_refused(credit));
         // The reply to a lost message must not pass for that to a new one with the same number.
-        let is_between_objects =
-            |credit: &&Credit| credit.payer.is_object() && credit.payee.is_object() && !credit.is_reply();
+        let is_between_objects = |credit: &&Credit| {
+            credit.payer.is_object() && credit.payee.is_object() && !credit.is_reply()
+        };
         for message in cut.books.uncovered().filter(is_between_objects) {
             let sender = objects.get_mut(&message.payer.shard(genesis.level));
-            sender.into_iter().for_each(|stopped| stopped.skip_message(&message.payer, message.seq));
+            sender
+                .into_iter()
+                .for_each(|stopped| stopped.skip_message(&message.payer, message.seq));
         }
         cut.note_discrepancies(&unexplained);
         let accounts = cut.settle(choices)?;
@@ -130,7 +150,11 @@ impl LastCut {
             objects,
             waiting,
             last_headers,
-            rules: shards.iter().map(|(_, base)| base.export.header().rules).max().unwrap_or(genesis.rules),
+            rules: shards
+                .iter()
+                .map(|(_, base)| base.export.header().rules)
+                .max()
+                .unwrap_or(genesis.rules),
             served: committees.flat_map(|committee| committee.members().to_vec()).collect(),
         })
     }
@@ -146,8 +170,13 @@ struct Cut<'a> {
 
 impl Cut<'_> {
     /// Opens a shard's base state, and runs the entries of its log that follow.
-    fn run_entries(&mut self, sources: &Sources<'_>, base: &Base<'_>) -> Result<Stopped, RestartError> {
-        let mut stopped = Stopped::new(&sources.open(base, self.inputs.genesis)?, base.export.header());
+    fn run_entries(
+        &mut self,
+        sources: &Sources<'_>,
+        base: &Base<'_>,
+    ) -> Result<Stopped, RestartError> {
+        let mut stopped =
+            Stopped::new(&sources.open(base, self.inputs.genesis)?, base.export.header());
         for entry in sources.fixed_entries(base) {
             self.entries.push((sources.shard, entry.clone()));
             let (operations, gas_fees) = stopped.run(entry);
@@ -160,25 +189,37 @@ impl Cut<'_> {
         Ok(stopped)
     }
 
-    /// Makes the payments of keys that votes, receipts and other shards' credits prove. `later` has the credits of lost cuts.
-    fn make_payments(&mut self, shards: &[(Sources<'_>, Base<'_>)], later: Vec<Credit>) -> Result<(), RestartError> {
+    /// Makes the payments of keys that votes, receipts and other shards' credits prove. `later` has
+    /// the credits of lost cuts.
+    fn make_payments(
+        &mut self,
+        shards: &[(Sources<'_>, Base<'_>)],
+        later: Vec<Credit>,
+    ) -> Result<(), RestartError> {
         let credited = self.books.uncovered().map(|credit| (credit.clone(), Claim::Credited));
-        let mut proposed: Vec<_> = credited.chain(later.into_iter().map(|credit| (credit, Claim::Final))).collect();
+        let mut proposed: Vec<_> =
+            credited.chain(later.into_iter().map(|credit| (credit, Claim::Final))).collect();
         for (sources, base) in shards {
             let certified = sources.certified(base).into_iter();
-            proposed.extend(certified.map(|payment| (Credit::of_payment(payment), Claim::Certified)));
+            proposed
+                .extend(certified.map(|payment| (Credit::of_payment(payment), Claim::Certified)));
         }
         for (name, receipt) in self.inputs.receipts {
-            let committee = self.inputs.network.committee(receipt.header.shard).ok_or(ReceiptError::Foreign);
-            let shown = committee.and_then(|committee| receipt.verify(committee, self.inputs.checker));
+            let committee =
+                self.inputs.network.committee(receipt.header.shard).ok_or(ReceiptError::Foreign);
+            let shown =
+                committee.and_then(|committee| receipt.verify(committee, self.inputs.checker));
             let shown = shown.map_err(|error| RestartError::Receipt(name.clone(), error))?;
             proposed.push((Credit::of_payment(&shown.payment().payment), Claim::Final));
         }
 
         let (level, hrp) = (self.inputs.genesis.level, self.inputs.genesis.hrp());
-        let forked: Vec<_> = shards.iter().filter(|(_, base)| base.last.is_forked).map(|(of, _)| of.shard).collect();
+        let forked: Vec<_> =
+            shards.iter().filter(|(_, base)| base.last.is_forked).map(|(of, _)| of.shard).collect();
         let mut uncertain = BTreeMap::new();
-        for (payment, claim) in proposed.into_iter().filter(|(payment, _)| !payment.payer.is_object()) {
+        for (payment, claim) in
+            proposed.into_iter().filter(|(payment, _)| !payment.payer.is_object())
+        {
             if self.books.propose(payment.clone(), claim) {
                 continue;
             }
@@ -190,9 +231,11 @@ impl Cut<'_> {
         }
         self.report.uncertain = uncertain.into_values().collect();
         let left_out = self.books.make_payments().into_iter();
-        self.report.left_out =
-            left_out.map(|(credit, reason)| LeftOut { payment: Transfer::of(&credit, hrp), reason }).collect();
-        self.report.payments = self.books.made.iter().map(|credit| Transfer::of(credit, hrp)).collect();
+        self.report.left_out = left_out
+            .map(|(credit, reason)| LeftOut { payment: Transfer::of(&credit, hrp), reason })
+            .collect();
+        self.report.payments =
+            self.books.made.iter().map(|credit| Transfer::of(credit, hrp)).collect();
         for (payer, seqs) in &self.books.skipped {
             self.report.skipped.push(Skipped {
                 payer: payer.to_bech32(hrp),
@@ -206,26 +249,46 @@ impl Cut<'_> {
     /// Reports the money that does not add up, and raises negative balances to 0.
     fn note_discrepancies(&mut self, channels: &[(ShardAddress, ShardAddress, i128)]) {
         let hrp = self.inputs.genesis.hrp();
-        let mut note =
-            |missing: i128, text| self.report.discrepancies.push(Discrepancy { missing: missing.to_string(), text });
+        let mut note = |missing: i128, text| {
+            self.report.discrepancies.push(Discrepancy { missing: missing.to_string(), text })
+        };
         for (source, destination, missing) in channels {
-            note(*missing, format!("no export has the credits by which shards {source} and {destination} differ"));
+            note(
+                *missing,
+                format!(
+                    "no export has the credits by which shards {source} and {destination} differ"
+                ),
+            );
         }
         for credit in self.books.uncovered().filter(|credit| credit.has_money()) {
             let Transfer { id, payer, payee, .. } = Transfer::of(credit, hrp);
-            let text = format!("{payee} has received payment {id}, which {payer} has not made in the surviving state");
+            let text = format!(
+                "{payee} has received payment {id}, which {payer} has not made in the surviving \
+                 state"
+            );
             note(i128::from(credit.amount.0).saturating_neg(), text);
         }
-        for (address, position) in self.books.accounts.iter_mut().filter(|(_, position)| position.balance < 0) {
-            let text = format!("{} has paid other shards with money that it has lost", address.to_bech32(hrp));
+        for (address, position) in
+            self.books.accounts.iter_mut().filter(|(_, position)| position.balance < 0)
+        {
+            let text = format!(
+                "{} has paid other shards with money that it has lost",
+                address.to_bech32(hrp)
+            );
             note(std::mem::take(&mut position.balance), text);
         }
     }
 
-    /// Applies the operators' adjustments, and returns the accounts if they add up to the old supply.
+    /// Applies the operators' adjustments, and returns the accounts if they add up to the old
+    /// supply.
     fn settle(&mut self, choices: &Choices) -> Result<BTreeMap<Address, Account>, RestartError> {
         let hrp = self.inputs.genesis.hrp();
-        let sum = self.books.accounts.values().map(|position| position.balance).fold(0, i128::saturating_add);
+        let sum = self
+            .books
+            .accounts
+            .values()
+            .map(|position| position.balance)
+            .fold(0, i128::saturating_add);
         let missing = i128::from(self.inputs.network.supply.0).saturating_sub(sum);
         let mut adjusted = 0i128;
         for (address, amount) in choices.adjustments.iter().flatten() {
@@ -235,13 +298,18 @@ impl Cut<'_> {
         }
         let is_unseen = choices.adjustments.is_none() && !self.report.discrepancies.is_empty();
         if (is_unseen || adjusted != missing) && !choices.is_copy {
-            return Err(RestartError::Unsettled { discrepancies: list(&self.report.discrepancies), missing });
+            return Err(RestartError::Unsettled {
+                discrepancies: list(&self.report.discrepancies),
+                missing,
+            });
         }
         let mut accounts = BTreeMap::new();
         for (address, position) in std::mem::take(&mut self.books.accounts) {
             let balance = u64::try_from(position.balance);
-            let balance = balance.map_err(|_| RestartError::Balance(address.to_bech32(hrp), position.balance))?;
-            accounts.insert(address, Account { balance: Amount(balance), next_seq: position.next_seq });
+            let balance = balance
+                .map_err(|_| RestartError::Balance(address.to_bech32(hrp), position.balance))?;
+            accounts
+                .insert(address, Account { balance: Amount(balance), next_seq: position.next_seq });
         }
         Ok(accounts)
     }
@@ -252,7 +320,8 @@ fn list(discrepancies: &[Discrepancy]) -> String {
     let line = |Discrepancy { missing, text }: &Discrepancy| format!("\n  {missing}: {text}");
     let lines: String = discrepancies.iter().take(LISTED_MAX).map(line).collect();
     match discrepancies.len() {
-        0 => "\n  the balances and the adjustments together are not the supply of the genesis".to_owned(),
+        0 => "\n  the balances and the adjustments together are not the supply of the genesis"
+            .to_owned(),
         1..=LISTED_MAX => lines,
         all => format!("{lines}\n  and more, {all} in all"),
     }

@@ -1,4 +1,5 @@
-//! The report of a restart, `restart.json`: what the last cut has done, and what is lost. The new genesis has its hash.
+//! The report of a restart, `restart.json`: what the last cut has done, and what is lost. The new
+//! genesis has its hash.
 //!
 //! Addresses have the old network's prefix. Amounts are decimal texts, as in JSON-RPC.
 
@@ -19,14 +20,16 @@ pub struct Report {
     pub delivered: usize,
     /// The payments after the last headers that have been made.
     pub payments: Vec<Transfer>,
-    /// The ids of the newest certified payments whose seqs the last headers had passed already. The receipt of such a payment can name a
-    /// later epoch than that of its cut.
+    /// The ids of the newest certified payments whose seqs the last headers had passed already. The
+    /// receipt of such a payment can name a later epoch than that of its cut.
     pub settled: BTreeSet<String>,
     /// The payments that were certified or final, and have not been made.
     pub left_out: Vec<LeftOut>,
-    /// Final payments of a forked shard, whose seqs the chosen side has passed. Only that side's archive shows whether with these payments.
+    /// Final payments of a forked shard, whose seqs the chosen side has passed. Only that side's
+    /// archive shows whether with these payments.
     pub uncertain: Vec<Transfer>,
-    /// The seqs whose payments are lost, and which were passed because a later payment had been credited.
+    /// The seqs whose payments are lost, and which were passed because a later payment had been
+    /// credited.
     pub skipped: Vec<Skipped>,
     /// The ids of the operations after the last headers that have run.
     pub operations: Vec<String>,

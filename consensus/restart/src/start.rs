@@ -9,8 +9,9 @@ use smt_types::genesis::{Ancestor, Predecessor};
 use smt_types::{Address, Amount, Bounded, Genesis, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many positions of the log a restart skips. An object's address follows from an ordinal, and lost entries may have used ordinals
-/// beyond those of any export. So without a gap, a stranger could create an object at an address that somebody still pays.
+/// How many positions of the log a restart skips. An object's address follows from an ordinal, and
+/// lost entries may have used ordinals beyond those of any export. So without a gap, a stranger
+/// could create an object at an address that somebody still pays.
 pub const POSITION_GAP: u64 = 1 << 32;
 
 fn refused(why: impl Into<String>) -> RestartError {
@@ -24,12 +25,16 @@ impl LastCut {
         &self.genesis
     }
 
-    /// Makes `genesis` continue the old network, and returns it with the start state of each shard. The caller then chooses its number.
-    /// The accounts that it lists are added to the old ones, which only a development copy may do.
+    /// Makes `genesis` continue the old network, and returns it with the start state of each shard.
+    /// The caller then chooses its number. The accounts that it lists are added to the old ones,
+    /// which only a development copy may do.
     ///
     /// # Errors
     /// [`RestartError::Successor`] if the new network cannot take the state over.
-    pub fn continue_in(&self, mut genesis: Genesis) -> Result<(Genesis, Vec<Contents>), RestartError> {
+    pub fn continue_in(
+        &self,
+        mut genesis: Genesis,
+    ) -> Result<(Genesis, Vec<Contents>), RestartError> {
         self.check_successor(&genesis)?;
         let (old, level) = (&self.genesis, genesis.level);
         genesis.rules = genesis.rules.max(self.rules);
@@ -38,22 +43,27 @@ impl LastCut {
             change(&mut accounts, *address, |balance| balance.checked_add(*amount))?;
         }
         let mut waiting: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        self.waiting
-            .iter()
-            .for_each(|credit| waiting.entry(credit.payee.shard(level)).or_default().push(credit.clone()));
+        self.waiting.iter().for_each(|credit| {
+            waiting.entry(credit.payee.shard(level)).or_default().push(credit.clone())
+        });
 
         let mut inheritances = Vec::new();
         for (parent, stopped) in &self.objects {
-            for inheritance @ Inheritance { shard, held, .. } in stopped.divide(level, &genesis.limits, &waiting)? {
+            for inheritance @ Inheritance { shard, held, .. } in
+                stopped.divide(level, &genesis.limits, &waiting)?
+            {
                 change(&mut accounts, registry_of(*parent), |balance| balance.checked_sub(held))?;
                 change(&mut accounts, registry_of(shard), |balance| balance.checked_add(held))?;
                 inheritances.push((inheritance, stopped.position().saturating_add(POSITION_GAP)));
             }
         }
-        let kept = accounts.into_iter().filter_map(|(address, account)| Some((address, account.kept_at(&address)?)));
+        let kept = accounts
+            .into_iter()
+            .filter_map(|(address, account)| Some((address, account.kept_at(&address)?)));
         let (mut accounts, mut states, mut starts) = (kept.peekable(), Vec::new(), Vec::new());
         for (Inheritance { shard, rows, .. }, position) in inheritances {
-            let own = std::iter::from_fn(|| accounts.next_if(|(address, _)| shard.contains(address)));
+            let own =
+                std::iter::from_fn(|| accounts.next_if(|(address, _)| shard.contains(address)));
             let contents = Contents { accounts: own.collect(), rows };
             let ledger = ShardLedger::from_contents(&genesis, shard, contents.clone(), position)?;
             check_start(shard, &ledger, &genesis)?;
@@ -87,31 +97,48 @@ impl LastCut {
             )));
         }
         if new.limits.prices.is_some() != old.limits.prices.is_some() {
-            return Err(refused("prices can change, but a network cannot begin or cease to have them"));
+            return Err(refused(
+                "prices can change, but a network cannot begin or cease to have them",
+            ));
         }
         if new.is_development() {
             return Ok(());
         }
         if new.kind() != old.kind() {
-            return Err(refused(format!("the old one is a {} network, and its kind cannot change", old.kind())));
+            return Err(refused(format!(
+                "the old one is a {} network, and its kind cannot change",
+                old.kind()
+            )));
         }
         if !new.accounts.is_empty() {
-            return Err(refused("a restart makes no money, so remove the table [accounts] and the faucet's balance"));
+            return Err(refused(
+                "a restart makes no money, so remove the table [accounts] and the faucet's balance",
+            ));
         }
         if old.is_closed() && !new.is_closed() {
-            return Err(refused("the users of a closed network rely on its privacy, so set `closed = true`"));
+            return Err(refused(
+                "the users of a closed network rely on its privacy, so set `closed = true`",
+            ));
         }
         if old.pool.is_some()
-            && (new.is_closed() || new.pool.as_ref().is_some_and(|pool| Some(pool) != old.pool.as_ref()))
+            && (new.is_closed()
+                || new.pool.as_ref().is_some_and(|pool| Some(pool) != old.pool.as_ref()))
         {
             return Err(refused(
-                "the notes in the shielded pool need an open network and the old key, so remove `closed` and `pool_key`",
+                "the notes in the shielded pool need an open network and the old key, so remove \
+                 `closed` and `pool_key`",
             ));
         }
         let served: BTreeSet<_> = self.served.iter().map(|keys| keys.ed25519).collect();
-        if new.committees.iter().flat_map(|members| members.iter()).any(|keys| served.contains(&keys.ed25519)) {
+        if new
+            .committees
+            .iter()
+            .flat_map(|members| members.iter())
+            .any(|keys| served.contains(&keys.ed25519))
+        {
             return Err(refused(
-                "a key has had a seat before. Each operator makes new keys with `smt-node genesis operator`",
+                "a key has had a seat before. Each operator makes new keys with `smt-node genesis \
+                 operator`",
             ));
         }
         Ok(())
@@ -124,15 +151,24 @@ fn change(
     how: impl FnOnce(Amount) -> Option<Amount>,
 ) -> Result<(), RestartError> {
     let account = accounts.entry(address).or_default();
-    account.balance = how(account.balance).ok_or_else(|| refused("a balance would be negative or too large"))?;
+    account.balance =
+        how(account.balance).ok_or_else(|| refused("a balance would be negative or too large"))?;
     Ok(())
 }
 
 /// Checks that the objects of a new shard fit its limits, and that its books are right.
-fn check_start(shard: ShardAddress, ledger: &ShardLedger, genesis: &Genesis) -> Result<(), RestartError> {
+fn check_start(
+    shard: ShardAddress,
+    ledger: &ShardLedger,
+    genesis: &Genesis,
+) -> Result<(), RestartError> {
     let in_use = ledger.live_objects().units_in_use();
     if genesis.limits.prices.is_some_and(|prices| in_use > prices.units_max) {
-        return Err(refused(format!("shard {shard} would hold {in_use} units of storage, so raise limits.units")));
+        return Err(refused(format!(
+            "shard {shard} would hold {in_use} units of storage, so raise limits.units"
+        )));
     }
-    ledger.audit_objects().map_err(|fault| refused(format!("the objects of shard {shard} are inconsistent: {fault}")))
+    ledger
+        .audit_objects()
+        .map_err(|fault| refused(format!("the objects of shard {shard} are inconsistent: {fault}")))
 }

@@ -11,37 +11,56 @@ impl Sources<'_> {
         // The certificates of a committee are void once it has closed.
         let open = self.succession.at(Epoch(base.last.epoch.0.saturating_add(1))).since();
         let committee_of = |batch: &Batch| {
-            let mut committees = self.succession.committees().filter(|committee| committee.since() >= open);
+            let mut committees =
+                self.succession.committees().filter(|committee| committee.since() >= open);
             committees.find(|committee| committee.digest() == batch.header.committee)
         };
         type Votes = BTreeMap<ReplicaIndex, Bitmap>;
         let mut united: BTreeMap<Digest, (&Batch, &Committee, Votes)> = BTreeMap::new();
         for (batch, votes) in self.exports.iter().flat_map(|(_, export)| &export.batches) {
-            let Some(committee) = committee_of(batch).filter(|_| batch.is_consistent()) else { continue };
+            let Some(committee) = committee_of(batch).filter(|_| batch.is_consistent()) else {
+                continue;
+            };
             let digest = batch.header.digest();
             let (_, _, known) = united.entry(digest).or_insert((batch, committee, Votes::new()));
-            for vote in votes.iter().filter(|vote| vote.header == digest && vote.committee == committee.digest()) {
+            for vote in votes
+                .iter()
+                .filter(|vote| vote.header == digest && vote.committee == committee.digest())
+            {
                 let key = committee.keys(vote.replica).map(|keys| keys.ed25519);
-                if key.is_some_and(|key| self.checker.check(&key, &vote.digest(), &vote.signature)) {
-                    known.entry(vote.replica).or_insert_with(|| Bitmap::zeros(batch.header.count)).join(&vote.bits);
+                if key.is_some_and(|key| self.checker.check(&key, &vote.digest(), &vote.signature))
+                {
+                    known
+                        .entry(vote.replica)
+                        .or_insert_with(|| Bitmap::zeros(batch.header.count))
+                        .join(&vote.bits);
                 }
             }
         }
         let mut payments = Vec::new();
         for (batch, committee, votes) in united.into_values() {
             let bits = Bitmap::at_least(batch.header.count, committee.quorum(), votes.values());
-            payments.extend(bits.iter().filter_map(|index| Some(&batch.payments.get(usize::from(index))?.payment)));
+            payments.extend(
+                bits.iter()
+                    .filter_map(|index| Some(&batch.payments.get(usize::from(index))?.payment)),
+            );
         }
         payments
     }
 
-    /// The entries that continue the log of the base state and are *fixed*: no other entry can have become final in their place. That
-    /// includes all final ones. The list ends before an entry that needs a cut which no export has.
+    /// The entries that continue the log of the base state and are *fixed*: no other entry can have
+    /// become final in their place. That includes all final ones. The list ends before an entry
+    /// that needs a cut which no export has.
     pub(crate) fn fixed_entries(&self, base: &Base<'_>) -> Vec<&Entry> {
-        let head = base.export.decision.as_ref().map(|decision| decision.value.log).unwrap_or_default();
+        let head =
+            base.export.decision.as_ref().map(|decision| decision.value.log).unwrap_or_default();
         let committee = self.succession.at(Epoch(base.last.epoch.0.saturating_add(1)));
         let is_authorised = |signed: &SignedOperation| {
-            self.checker.check(&signed.operation.caller, &signed.operation.id().0, &signed.signature)
+            self.checker.check(
+                &signed.operation.caller,
+                &signed.operation.id().0,
+                &signed.signature,
+            )
         };
         let is_signed = |entry: &&Entry| {
             let header = &entry.signed.header;
@@ -49,15 +68,22 @@ impl Sources<'_> {
             (header.committee, header.term) == (committee.digest(), head.term)
                 && entry.is_consistent()
                 && entry.items.iter().filter_map(Item::signed).all(is_authorised)
-                && key.is_some_and(|key| self.checker.check(&key, &header.digest(), &entry.signed.signature))
+                && key.is_some_and(|key| {
+                    self.checker.check(&key, &header.digest(), &entry.signed.signature)
+                })
         };
         let signed = self.exports.iter().flat_map(|(_, export)| &export.entries).filter(is_signed);
-        let entries: BTreeMap<Digest, &Entry> = signed.map(|entry| (entry.signed.header.digest(), entry)).collect();
+        let entries: BTreeMap<Digest, &Entry> =
+            signed.map(|entry| (entry.signed.header.digest(), entry)).collect();
 
-        // The sequencer's signature fixes an entry in a triad. A larger committee needs a quorum of prepare votes for it or for a later one.
-        let mut fixed: BTreeSet<Digest> = entries.keys().copied().filter(|_| committee.liars() == 0).collect();
+        // The sequencer's signature fixes an entry in a triad. A larger committee needs a quorum of
+        // prepare votes for it or for a later one.
+        let mut fixed: BTreeSet<Digest> =
+            entries.keys().copied().filter(|_| committee.liars() == 0).collect();
         let proofs = self.exports.iter().filter_map(|(_, export)| export.fixed.as_ref());
-        for proof in proofs.filter(|proof| proof.term == head.term && proof.is_signed(committee, self.checker)) {
+        for proof in proofs
+            .filter(|proof| proof.term == head.term && proof.is_signed(committee, self.checker))
+        {
             let mut digest = proof.point.entry;
             while let Some(entry) = entries.get(&digest).filter(|_| fixed.insert(digest)) {
                 digest = entry.signed.header.before;
@@ -65,13 +91,18 @@ impl Sources<'_> {
         }
         let mut successors: BTreeMap<(u64, Digest), Vec<&Entry>> = BTreeMap::new();
         for entry in fixed.iter().filter_map(|digest| entries.get(digest)) {
-            successors.entry((entry.signed.header.position, entry.signed.header.before)).or_default().push(entry);
+            successors
+                .entry((entry.signed.header.position, entry.signed.header.before))
+                .or_default()
+                .push(entry);
         }
         let (mut end, mut chain) = (base.export.opening.parts.log, Vec::new());
-        while let Some([entry]) = successors.get(&(end.position.saturating_add(1), end.entry)).map(Vec::as_slice)
+        while let Some([entry]) =
+            successors.get(&(end.position.saturating_add(1), end.entry)).map(Vec::as_slice)
             && !entry.needs_cut_after(base.last.epoch)
         {
-            (end.position, end.entry) = (entry.signed.header.position, entry.signed.header.digest());
+            (end.position, end.entry) =
+                (entry.signed.header.position, entry.signed.header.digest());
             chain.push(*entry);
         }
         chain

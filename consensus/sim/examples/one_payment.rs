@@ -1,8 +1,10 @@
-//! The core without sockets, disks and threads: three replicas, one payment, each message as it arrives.
+//! The core without sockets, disks and threads: three replicas, one payment, each message as it
+//! arrives.
 //!
 //! `cargo run --example one_payment`
 //!
-//! `docs/internals/protocol.md` explains the messages: section 3.1 the payment, section 4 the cut that follows.
+//! `docs/internals/protocol.md` explains the messages: section 3.1 the payment, section 4 the cut
+//! that follows.
 
 #![allow(
     clippy::arithmetic_side_effects,
@@ -52,7 +54,8 @@ struct Network {
 }
 
 impl Network {
-    /// One step of a replica, and the one rule of whoever drives it: write, sync, and only then send.
+    /// One step of a replica, and the one rule of whoever drives it: write, sync, and only then
+    /// send.
     fn step(&mut self, at: usize, input: Input) {
         let Node { store, replica, .. } = &mut self.nodes[at];
         let mut effects = Effects::default();
@@ -65,14 +68,18 @@ impl Network {
             match effect {
                 Effect::Send(to, message) => self.send(at, usize::from(to.replica.0), message),
                 Effect::Broadcast(message) => {
-                    (0..self.nodes.len()).filter(|to| *to != at).for_each(|to| self.send(at, to, message.clone()));
+                    (0..self.nodes.len())
+                        .filter(|to| *to != at)
+                        .for_each(|to| self.send(at, to, message.clone()));
                 }
                 Effect::Reply(_, _, answer) => self.print(&format!("R{at} -> client  {answer:?}")),
                 Effect::Event(Event::Stages { stage, .. }) => {
                     self.done += usize::from(stage == Stage::Snapshotted);
                     self.print(&format!("      R{at}  the payment is {stage:?} here"));
                 }
-                Effect::Event(event) => self.print(&format!("      R{at}  {}", describe_event(&event))),
+                Effect::Event(event) => {
+                    self.print(&format!("      R{at}  {}", describe_event(&event)))
+                }
                 // Headers go to other shards, and here there is one. Nobody calls an object.
                 Effect::Publish(_) | Effect::Done(..) => {}
             }
@@ -93,7 +100,8 @@ impl Network {
 
     /// The next message arrives, or the next timer is due.
     fn go_on(&mut self) {
-        let deadlines = self.nodes.iter().enumerate().map(|(at, node)| (node.replica.deadline().unwrap(), at));
+        let deadlines =
+            self.nodes.iter().enumerate().map(|(at, node)| (node.replica.deadline().unwrap(), at));
         let (due, at) = deadlines.min().unwrap();
         match self.mail.pop_front_if(|mail| mail.at <= due) {
             Some(Mail { at, from, to, message }) => {
@@ -120,9 +128,15 @@ fn main() {
         let config = Config { node: id, network: shape.network.clone(), params: Params::default() };
         let signer = Box::new(StandIn::new(u64::from(index)));
         let replica = Replica::recover(config, signer, ledger, &store, 0).unwrap();
-        Node { id, gate: Gate::new(id, shape.network.clone(), Arc::new(StandInChecker)).unwrap(), store, replica }
+        Node {
+            id,
+            gate: Gate::new(id, shape.network.clone(), Arc::new(StandInChecker)).unwrap(),
+            store,
+            replica,
+        }
     };
-    let mut network = Network { now: 0, nodes: (0..3).map(node).collect(), mail: VecDeque::new(), done: 0 };
+    let mut network =
+        Network { now: 0, nodes: (0..3).map(node).collect(), mail: VecDeque::new(), done: 0 };
 
     println!("Each replica asks what the others hold of it, and may then vote.");
     while network.now < 100_000 {

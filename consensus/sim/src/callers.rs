@@ -1,6 +1,7 @@
-//! Callers of shared objects: each calls one object through any replica, in its own order, and repeats the same bytes
-//! until somebody answers. One in each shard is hasty: its operations expire within seconds, and it replays old ones.
-//! With prices, some callers pay with their own gas, and others let their object pay.
+//! Callers of shared objects: each calls one object through any replica, in its own order, and
+//! repeats the same bytes until somebody answers. One in each shard is hasty: its operations expire
+//! within seconds, and it replays old ones. With prices, some callers pay with their own gas, and
+//! others let their object pay.
 
 use crate::club;
 use crate::keys;
@@ -12,7 +13,9 @@ use smt_consensus::{Done, Unordered};
 use smt_ledger::objects::{MAX_REGISTRY_FUEL, RegistryMethod, built_in, program_hash, registry_of};
 use smt_types::message::NodeId;
 use smt_types::operation::{LIFETIME_US, Operation};
-use smt_types::{Address, Bounded, Payer, PublicKey, ReplicaIndex, Seq, ShardAddress, SignedOperation};
+use smt_types::{
+    Address, Bounded, Payer, PublicKey, ReplicaIndex, Seq, ShardAddress, SignedOperation,
+};
 
 /// Callers of each shard.
 const CALLERS: usize = 3;
@@ -26,7 +29,8 @@ const OPEN_MAX: usize = 4;
 /// The key of the table in which all callers count.
 pub const COUNT: &str = "count";
 
-/// The time that a caller gives an operation unless it is hasty, microseconds: more than any outage lasts.
+/// The time that a caller gives an operation unless it is hasty, microseconds: more than any outage
+/// lasts.
 const PATIENT_US: u64 = LIFETIME_US - 30_000_000;
 
 /// The times that a hasty caller gives.
@@ -69,15 +73,17 @@ fn key_of(shard: ShardAddress, number: u64) -> PublicKey {
     keys::public_key(4, u64::from(shard.index()) * CALLERS as u64 + number)
 }
 
-/// The callers of all shards. One more of each shard publishes programs and manages their objects: traders if `has_traders`, and a club if
-/// the network has prices.
+/// The callers of all shards. One more of each shard publishes programs and manages their objects:
+/// traders if `has_traders`, and a club if the network has prices.
 #[must_use]
 pub fn callers(shape: &Shape, has_traders: bool) -> Vec<Caller> {
-    let (has_prices, traders) = (shape.genesis.limits.prices.is_some(), if has_traders { TRADERS } else { 0 });
+    let (has_prices, traders) =
+        (shape.genesis.limits.prices.is_some(), if has_traders { TRADERS } else { 0 });
     let of = |&shard: &ShardAddress| {
         let caller = move |(object, number): (Address, u64)| {
             let pays = object == registry_of(shard) || (has_prices && number == 1);
-            let (key, payer) = (key_of(shard, number), if pays { Payer::Caller } else { Payer::Object });
+            let (key, payer) =
+                (key_of(shard, number), if pays { Payer::Caller } else { Payer::Object });
             let is_hasty = number == CALLERS as u64 - 1;
             Caller {
                 key,
@@ -97,16 +103,33 @@ pub fn callers(shape: &Shape, has_traders: bool) -> Vec<Caller> {
     shape.shards.iter().flat_map(of).collect()
 }
 
-/// Signs a call in lane 0. It can run during the first nine minutes of a simulation. Its object pays, unless that is a registry.
+/// Signs a call in lane 0. It can run during the first nine minutes of a simulation. Its object
+/// pays, unless that is a registry.
 #[must_use]
-pub fn sign(caller: PublicKey, object: Address, seq: u64, (method, values): Call) -> SignedOperation {
+pub fn sign(
+    caller: PublicKey,
+    object: Address,
+    seq: u64,
+    (method, values): Call,
+) -> SignedOperation {
     let mut arguments = Vec::new();
     ciborium::into_writer(&values, &mut arguments).unwrap();
     let (seq, fuel, arguments) = (Seq(seq), MAX_REGISTRY_FUEL, Bounded::truncated(arguments));
     let (lane, expires_us) = (0, START_US + PATIENT_US);
     let is_registry = (0..=3).any(|level| object == registry_of(object.shard(level)));
     let (network, payer) = (NETWORK, if is_registry { Payer::Caller } else { Payer::Object });
-    keys::sign_operation(Operation { network, object, caller, lane, seq, expires_us, fuel, payer, method, arguments })
+    keys::sign_operation(Operation {
+        network,
+        object,
+        caller,
+        lane,
+        seq,
+        expires_us,
+        fuel,
+        payer,
+        method,
+        arguments,
+    })
 }
 
 /// The same operation with another expiry.
@@ -117,7 +140,13 @@ pub fn expiring(signed: SignedOperation, expires_us: u64) -> SignedOperation {
 
 /// Signs a call of the built-in table's `add`.
 #[must_use]
-pub fn add(caller: PublicKey, object: Address, seq: u64, key: &str, number: i64) -> SignedOperation {
+pub fn add(
+    caller: PublicKey,
+    object: Address,
+    seq: u64,
+    key: &str,
+    number: i64,
+) -> SignedOperation {
     sign(caller, object, seq, (3, vec![key.into(), number.into()]))
 }
 
@@ -128,7 +157,8 @@ impl Caller {
         (0..=self.shard.level()).any(|level| self.object == built_in(self.object.shard(level)))
     }
 
-    /// Moves to a restarted network. It keeps the operations that have run, gives the others up, and begins a new lane.
+    /// Moves to a restarted network. It keeps the operations that have run, gives the others up,
+    /// and begins a new lane.
     pub fn move_to(&mut self, level: u8, has_run: impl Fn(&SignedOperation) -> bool) {
         self.shard = self.object.shard(level);
         self.called.retain(|called| !self.is_hasty && has_run(&called.signed));
@@ -150,18 +180,33 @@ impl Caller {
     }
 
     /// What a publisher would call next: it creates its objects, and then manages them.
-    fn manage(&self, traders: &[Address], clubs: &[Address], has_prices: bool, random: &mut Random) -> Option<Call> {
-        let programs = [(trader::MODULE, self.traders), (club::MODULE.as_slice(), usize::from(has_prices))];
-        let set_up = |(module, count)| [trader::publish(module), vec![trader::create(module); count]].concat();
+    fn manage(
+        &self,
+        traders: &[Address],
+        clubs: &[Address],
+        has_prices: bool,
+        random: &mut Random,
+    ) -> Option<Call> {
+        let programs =
+            [(trader::MODULE, self.traders), (club::MODULE.as_slice(), usize::from(has_prices))];
+        let set_up = |(module, count)| {
+            [trader::publish(module), vec![trader::create(module); count]].concat()
+        };
         let mut first = programs.into_iter().filter(|(_, count)| *count > 0).flat_map(set_up);
         let mut one_of = |objects: &[Address], chance| {
-            objects.iter().copied().find(|object| chance > 0 && self.shard.contains(object) && random.chance(chance))
+            objects
+                .iter()
+                .copied()
+                .find(|object| chance > 0 && self.shard.contains(object) && random.chance(chance))
         };
         let upgraded = one_of(traders, 20);
-        let [resized, managed] =
-            [traders, &[clubs, traders].concat()].map(|objects| one_of(objects, 100 * u64::from(has_prices)));
-        let next = first.nth(self.called.len()).or(upgraded.map(|object| trader::upgrade(&object, trader::MODULE)));
-        next.or_else(|| Some(trader::manage_gas(&managed?, random))).or_else(|| Some(trader::resize(&resized?, random)))
+        let [resized, managed] = [traders, &[clubs, traders].concat()]
+            .map(|objects| one_of(objects, 100 * u64::from(has_prices)));
+        let next = first
+            .nth(self.called.len())
+            .or(upgraded.map(|object| trader::upgrade(&object, trader::MODULE)));
+        next.or_else(|| Some(trader::manage_gas(&managed?, random)))
+            .or_else(|| Some(trader::resize(&resized?, random)))
     }
 
     /// What it would call next.
@@ -202,7 +247,8 @@ impl Caller {
         }))
     }
 
-    /// Makes a new call if few are open, and repeats those. Answers operations by their indices, each with a replica that is to take it.
+    /// Makes a new call if few are open, and repeats those. Answers operations by their indices,
+    /// each with a replica that is to take it.
     pub fn call(
         &mut self,
         new: Option<SignedOperation>,
@@ -210,29 +256,39 @@ impl Caller {
         shape: &Shape,
         random: &mut Random,
     ) -> Vec<(NodeId, usize)> {
-        let first = self.called.iter().position(|called| !called.is_answered).unwrap_or(self.called.len());
+        let first =
+            self.called.iter().position(|called| !called.is_answered).unwrap_or(self.called.len());
         if let Some(signed) = new.filter(|_| self.called.len() < first + OPEN_MAX) {
             self.called.push(Called { signed, floor, is_answered: false });
         }
         let gateway = ReplicaIndex(random.index(shape.replicas) as u8);
         let open = (first..self.called.len()).filter(|seq| !self.called[*seq].is_answered);
         let replayed = (self.is_hasty && first > 0).then(|| first - 1 - random.index(first.min(8)));
-        open.chain(replayed).map(|seq| (NodeId { shard: self.shard, replica: gateway }, seq)).collect()
+        open.chain(replayed)
+            .map(|seq| (NodeId { shard: self.shard, replica: gateway }, seq))
+            .collect()
     }
 
-    /// An answer has come. If it is the first to name a new object, returns that, and whether it is a club.
-    pub fn hear(&mut self, seq: usize, answer: &Result<Done, Unordered>) -> Option<(Address, bool)> {
+    /// An answer has come. If it is the first to name a new object, returns that, and whether it is
+    /// a club.
+    pub fn hear(
+        &mut self,
+        seq: usize,
+        answer: &Result<Done, Unordered>,
+    ) -> Option<(Address, bool)> {
         let called = &mut self.called[seq];
         let creates = called.signed.operation.method == RegistryMethod::Create as u32;
         let is_new = creates && !called.is_answered && self.object == registry_of(self.shard);
         // Only a hasty caller's operations can end without having run.
-        called.is_answered |= matches!(answer, Ok(_) | Err(Unordered::Forgotten | Unordered::NeverRan));
+        called.is_answered |=
+            matches!(answer, Ok(_) | Err(Unordered::Forgotten | Unordered::NeverRan));
         let address = answer.as_ref().ok().filter(|_| is_new)?.outcome.as_ref().unwrap();
         let is_club = called.signed.operation.arguments.ends_with(&program_hash(&club::MODULE).0);
         Some((Address(*address.last_chunk()?), is_club))
     }
 
-    /// The callers of an object that this publisher has created. It is one of them, and with prices there are others, for whom the object pays.
+    /// The callers of an object that this publisher has created. It is one of them, and with prices
+    /// there are others, for whom the object pays.
     #[must_use]
     pub fn callers_of(&self, object: Address, is_club: bool, has_prices: bool) -> Vec<Caller> {
         let caller = |key, payer| {
@@ -244,7 +300,11 @@ impl Caller {
             (false, _) => vec![caller(self.key, Payer::Object)],
             (true, false) => vec![caller(self.key, Payer::Caller), caller(first, Payer::Object)],
             (true, true) => {
-                vec![caller(self.key, Payer::Object), caller(first, Payer::Object), caller(second, Payer::Caller)]
+                vec![
+                    caller(self.key, Payer::Object),
+                    caller(first, Payer::Object),
+                    caller(second, Payer::Caller),
+                ]
             }
         }
     }

@@ -1,6 +1,6 @@
-//! Owners: they pay in bursts, out of order, over several gateways, repeat the same bytes until they see them in a cut,
-//! sometimes exceed their balance, and a few sign two payments at one seq. A *wild* owner has no script: it signs any payments, and never
-//! repeats them.
+//! Owners: they pay in bursts, out of order, over several gateways, repeat the same bytes until
+//! they see them in a cut, sometimes exceed their balance, and a few sign two payments at one seq.
+//! A *wild* owner has no script: it signs any payments, and never repeats them.
 
 use crate::faults::Faults;
 use crate::keys;
@@ -41,7 +41,14 @@ pub fn clients(shape: &Shape, faults: &Faults, random: &mut Random) -> Vec<Clien
     let client = |owner: &Owner| {
         let dishonest = faults.double_spend && random.chance(250);
         let is_wild = faults.small.is_some() && random.chance(300);
-        Client { owner: *owner, signed: Vec::new(), dishonest, is_wild, is_patron: false, traders: Vec::new() }
+        Client {
+            owner: *owner,
+            signed: Vec::new(),
+            dishonest,
+            is_wild,
+            is_patron: false,
+            traders: Vec::new(),
+        }
     };
     shape.owners.iter().map(client).collect()
 }
@@ -49,7 +56,8 @@ pub fn clients(shape: &Shape, faults: &Faults, random: &mut Random) -> Vec<Clien
 /// A payment to the registry of its payer's shard.
 #[must_use]
 pub fn purchase(owner: &Owner, seq: u64, memo: String, amount: u64) -> SignedPayment {
-    let payment = Payment::new(NETWORK, owner.key, Seq(seq), registry_of(owner.shard), Amount(amount));
+    let payment =
+        Payment::new(NETWORK, owner.key, Seq(seq), registry_of(owner.shard), Amount(amount));
     keys::sign_payment(Payment { memo: Bounded::truncated(memo.into_bytes()), ..payment })
 }
 
@@ -57,11 +65,21 @@ impl Client {
     /// One that buys storage and gas for others.
     #[must_use]
     pub fn patron(owner: Owner) -> Client {
-        Client { owner, signed: Vec::new(), dishonest: false, is_wild: false, is_patron: true, traders: Vec::new() }
+        Client {
+            owner,
+            signed: Vec::new(),
+            dishonest: false,
+            is_wild: false,
+            is_patron: true,
+            traders: Vec::new(),
+        }
     }
 
     fn gateway(&self, shape: &Shape, random: &mut Random) -> NodeId {
-        NodeId { shard: self.owner.shard, replica: ReplicaIndex(random.index(shape.replicas) as u8) }
+        NodeId {
+            shard: self.owner.shard,
+            replica: ReplicaIndex(random.index(shape.replicas) as u8),
+        }
     }
 
     fn sign(&self, seq: u64, payee: Address, amount: u64, random: &mut Random) -> SignedPayment {
@@ -100,12 +118,14 @@ impl Client {
         self.signed.push(payment);
     }
 
-    /// Signs up to three runs of payments that begin near its next seq, each for another gateway, and each with any amounts.
+    /// Signs up to three runs of payments that begin near its next seq, each for another gateway,
+    /// and each with any amounts.
     fn improvise(&self, shape: &Shape, watch: &mut Watch, random: &mut Random) -> Vec<Submission> {
         let (next, most) = watch.spendable(&self.owner.address);
         let mut sent = Vec::new();
         for _ in 0..random.between(1, 3) {
-            let (gateway, first) = (self.gateway(shape, random), next + random.pick(&[0, 0, 0, 1, 3]));
+            let (gateway, first) =
+                (self.gateway(shape, random), next + random.pick(&[0, 0, 0, 1, 3]));
             // Later payments come first, so that the whole run goes into one batch.
             for seq in (first..first + random.pick(&[1, 1, 2, 6])).rev() {
                 let amount = random.pick(&[1, 1, most.0 / 8, most.0 / 2, most.0]).max(1);
@@ -117,7 +137,8 @@ impl Client {
         sent
     }
 
-    /// A wild owner becomes honest, and signs one payment at its next seq. Whatever it has signed before, that slot has to be decided.
+    /// A wild owner becomes honest, and signs one payment at its next seq. Whatever it has signed
+    /// before, that slot has to be decided.
     pub fn repent(&mut self, shape: &Shape, watch: &mut Watch, random: &mut Random) {
         if std::mem::take(&mut self.is_wild) {
             let next = watch.spendable(&self.owner.address).0;
@@ -128,7 +149,13 @@ impl Client {
     }
 
     /// Signs a burst and sends it.
-    pub fn burst(&mut self, shape: &Shape, faults: &Faults, watch: &mut Watch, random: &mut Random) -> Vec<Submission> {
+    pub fn burst(
+        &mut self,
+        shape: &Shape,
+        faults: &Faults,
+        watch: &mut Watch,
+        random: &mut Random,
+    ) -> Vec<Submission> {
         if self.is_wild {
             return self.improvise(shape, watch, random);
         }
@@ -145,7 +172,8 @@ impl Client {
                 // Nearly all the cut shows, and more than some replica may have applied yet.
                 watch.spendable(&self.owner.address).1.0.max(20) * random.between(60, 100) / 100
             } else if random.chance(faults.overdraft) {
-                // One shard has too little money for several large ones: they would wait for each other for ever.
+                // One shard has too little money for several large ones: they would wait for each
+                // other for ever.
                 let most = if shape.shards.len() > 1 { 3_000 } else { 500 };
                 random.between(300, most)
             } else {
@@ -177,7 +205,13 @@ impl Client {
     }
 
     /// The oldest payments that no cut holds, once more, same bytes.
-    pub fn again(&self, shape: &Shape, watch: &Watch, random: &mut Random, count: usize) -> Vec<Submission> {
+    pub fn again(
+        &self,
+        shape: &Shape,
+        watch: &Watch,
+        random: &mut Random,
+        count: usize,
+    ) -> Vec<Submission> {
         let next = watch.spendable(&self.owner.address).0 as usize;
         let open = self.signed.iter().skip(next).take(count);
         open.map(|payment| (self.gateway(shape, random), payment.clone())).collect()

@@ -1,9 +1,12 @@
-//! A change of committee, rules or budgets under every schedule with one trouble or two: bounded model checking of the real replicas.
+//! A change of committee, rules or budgets under every schedule with one trouble or two: bounded
+//! model checking of the real replicas.
 //!
-//! **A scene** is a network whose first shard is about to announce a change. Owners pay meanwhile, one of them twice at one slot, and a caller
-//! calls an object. Time goes in *hops*: all messages on their way arrive, and two milliseconds pass. **A schedule** names a [`Trouble`] for some
-//! hops, from the reports of the announcing cut until the first cut after the change. Then troubles end, and all must come to its end
-//! ([`Trial::settle`]). All invariants of the seeded runs ([`crate::watch`]) hold at every step.
+//! **A scene** is a network whose first shard is about to announce a change. Owners pay meanwhile,
+//! one of them twice at one slot, and a caller calls an object. Time goes in *hops*: all messages
+//! on their way arrive, and two milliseconds pass. **A schedule** names a [`Trouble`] for some
+//! hops, from the reports of the announcing cut until the first cut after the change. Then troubles
+//! end, and all must come to its end ([`Trial::settle`]). All invariants of the seeded runs
+//! ([`crate::watch`]) hold at every step.
 
 use crate::callers::{COUNT, add};
 use crate::keys;
@@ -13,7 +16,9 @@ use crate::shape::{Shape, shape};
 use crate::watch::{Broken, Check, Watch};
 use smt_consensus::replica::Voting;
 use smt_ledger::objects::built_in;
-use smt_types::{Budgets, Epoch, Reconfiguration, Rules, ShardAddress, SignedOperation, SignedPayment};
+use smt_types::{
+    Budgets, Epoch, Reconfiguration, Rules, ShardAddress, SignedOperation, SignedPayment,
+};
 use std::sync::Arc;
 
 /// Time of a hop.
@@ -53,7 +58,10 @@ impl Trial {
     #[must_use]
     pub fn running(&self, shard: ShardAddress) -> Vec<usize> {
         let places = self.lab.places.iter().enumerate();
-        places.filter(|(_, at)| at.id.shard == shard && at.replica.is_some()).map(|(node, _)| node).collect()
+        places
+            .filter(|(_, at)| at.id.shard == shard && at.replica.is_some())
+            .map(|(node, _)| node)
+            .collect()
     }
 
     /// One of the replicas that vote in a shard, another one with each `turn`.
@@ -75,7 +83,9 @@ impl Trial {
     /// An owner hands a payment to a replica of its shard, and repeats it later.
     pub fn pay(&mut self, turn: usize, payment: &SignedPayment) {
         self.watch().signed(payment);
-        if let Some(node) = self.voter(payment.payment.slot().payer.shard(self.lab.shape.level), turn) {
+        if let Some(node) =
+            self.voter(payment.payment.slot().payer.shard(self.lab.shape.level), turn)
+        {
             self.lab.submit(node, payment);
         }
     }
@@ -83,7 +93,13 @@ impl Trial {
     /// A caller hands its next operation to a replica of the first shard, and repeats it later.
     pub fn call(&mut self, turn: usize) {
         let seq = self.operations.len();
-        self.operations.push(add(keys::public_key(4, 0), built_in(self.lab.shape.shards[0]), seq as u64, COUNT, 1));
+        self.operations.push(add(
+            keys::public_key(4, 0),
+            built_in(self.lab.shape.shards[0]),
+            seq as u64,
+            COUNT,
+            1,
+        ));
         self.repeat_call(turn, seq);
     }
 
@@ -101,7 +117,8 @@ impl Trial {
         self.lab.broken.clone().map_or(Ok(()), Err)
     }
 
-    /// All messages arrive, and clients repeat what is open, until `changes` changes of any kind have been made and all is done.
+    /// All messages arrive, and clients repeat what is open, until `changes` changes of any kind
+    /// have been made and all is done.
     ///
     /// # Errors
     /// The first broken invariant, or what has not come to its end.
@@ -112,11 +129,13 @@ impl Trial {
             open = self.open(changes);
             if open.is_none() {
                 let watch = self.lab.watch.as_ref().unwrap();
-                let mut running = self.lab.places.iter().filter_map(|at| Some((at.id, at.replica.as_ref()?)));
+                let mut running =
+                    self.lab.places.iter().filter_map(|at| Some((at.id, at.replica.as_ref()?)));
                 return running.try_for_each(|(id, replica)| watch.ledger(id, replica.ledger()));
             }
             self.unpaid().iter().for_each(|payment| self.pay(turn, payment));
-            (self.watch().ordered.count()..self.operations.len()).for_each(|seq| self.repeat_call(turn, seq));
+            (self.watch().ordered.count()..self.operations.len())
+                .for_each(|seq| self.repeat_call(turn, seq));
             self.lab.live(250_000, |_| true);
         }
         Err(("progress", format!("after {SETTLE_S} s without faults {}", open.unwrap_or_default())))
@@ -144,7 +163,8 @@ impl Trial {
             let Some(replica) = &at.replica else { continue };
             watch.receipts(&at.store);
             let (committee, epoch) = (replica.committee(), watch.model.epoch(at.id.shard));
-            let has_seat = committee.seats(at.id.replica, &keys::replica_keys(at.machine.keys).ed25519);
+            let has_seat =
+                committee.seats(at.id.replica, &keys::replica_keys(at.machine.keys).ed25519);
             // A follower hears of a cut a little later.
             let decided = Epoch(replica.decided().0 + u64::from(!has_seat));
             let is_through = watch.seats.last_cut_by(at.id.shard) == Some(committee.digest())
@@ -161,9 +181,15 @@ impl Trial {
         if watch.ordered.count() < self.operations.len() {
             return Some(format!("operation {} has not run", watch.ordered.count()));
         }
-        let flying =
-            watch.model.in_flight().pop().map(|(from, to)| format!("credits from {from} to {to} are in flight"));
-        unpaid.map(|signed| format!("{:?} is in no cut", signed.payment)).or(flying).or(watch.seats.open())
+        let flying = watch
+            .model
+            .in_flight()
+            .pop()
+            .map(|(from, to)| format!("credits from {from} to {to} are in flight"));
+        unpaid
+            .map(|signed| format!("{:?} is in no cut", signed.payment))
+            .or(flying)
+            .or(watch.seats.open())
     }
 }
 
@@ -178,11 +204,13 @@ enum Change {
     Moved(usize),
     /// The rules of genesis give way to the next ones.
     Rules,
-    /// The budgets fall to the lowest that are allowed. A replica that ran one entry by the wrong ones would get another state.
+    /// The budgets fall to the lowest that are allowed. A replica that ran one entry by the wrong
+    /// ones would get another state.
     Budgets,
 }
 
-/// A network, and what changes in its first shard. Replica 0 is the sequencer; replicas 1 and 2 propose the two cuts.
+/// A network, and what changes in its first shard. Replica 0 is the sequencer; replicas 1 and 2
+/// propose the two cuts.
 #[derive(Clone, Copy, Debug)]
 pub struct Scene {
     /// Its name in commands.
@@ -247,7 +275,8 @@ impl Scene {
         self.level > 0 || self.replicas > 3
     }
 
-    /// The network when the reports for the announcing cut are on their way. Payments between shards are in them.
+    /// The network when the reports for the announcing cut are on their way. Payments between
+    /// shards are in them.
     fn start(&self) -> Play {
         let mut trial = Trial::new(&shape(self.level, self.replicas));
         let lab = &mut trial.lab;
@@ -256,9 +285,11 @@ impl Scene {
             Change::Wiped(old) | Change::Moved(old) => lab.newcomer(old).1,
             Change::Rotated(node) => lab.rotate(node, 1_000),
             Change::Rules => Reconfiguration::Rules(Rules::DRILL),
-            Change::Budgets => {
-                Reconfiguration::Budgets(Budgets { number: 1, fuel_per_second: 1_000_000, bytes_per_second: 64 << 10 })
-            }
+            Change::Budgets => Reconfiguration::Budgets(Budgets {
+                number: 1,
+                fuel_per_second: 1_000_000,
+                bytes_per_second: 64 << 10,
+            }),
         };
         let last = lab.shape.shards.len() * self.replicas - 1;
         let (here, there) = (lab.owner(0, 9), lab.owner(last, 8));
@@ -277,7 +308,11 @@ impl Scene {
     ///
     /// # Errors
     /// The first broken invariant, a panic included.
-    pub fn run(&self, schedule: &[(usize, usize)], mut tell: impl FnMut(usize, Trouble, &[Mail])) -> Check {
+    pub fn run(
+        &self,
+        schedule: &[(usize, usize)],
+        mut tell: impl FnMut(usize, Trouble, &[Mail]),
+    ) -> Check {
         let mut play = self.start();
         guarded(|| {
             for (hop, number) in schedule {
@@ -285,7 +320,8 @@ impl Scene {
                     play.hop(None);
                 }
                 let trouble = play.troubles().get(*number).copied();
-                let trouble = trouble.ok_or(("schedule", format!("hop {hop} has no trouble {number}")))?;
+                let trouble =
+                    trouble.ok_or(("schedule", format!("hop {hop} has no trouble {number}")))?;
                 tell(*hop, trouble, &play.trial.lab.mail);
                 play.hop(Some(trouble));
             }
@@ -311,14 +347,17 @@ impl Play {
     fn is_through(&mut self) -> bool {
         let shard = self.trial.lab.shape.shards[0];
         let watch = self.trial.watch();
-        watch.seats.changed_with.is_some_and(|epoch| watch.model.epoch(shard) > epoch) || self.hop >= HOPS_MAX
+        watch.seats.changed_with.is_some_and(|epoch| watch.model.epoch(shard) > epoch)
+            || self.hop >= HOPS_MAX
     }
 
     /// The troubles that the next hop can have.
     fn troubles(&self) -> Vec<Trouble> {
         let (lab, shard) = (&self.trial.lab, self.trial.lab.shape.shards[0]);
         let mut troubles = Vec::new();
-        for (number, mail) in lab.mail.iter().enumerate().filter(|(_, mail)| self.shut(mail).is_none()) {
+        for (number, mail) in
+            lab.mail.iter().enumerate().filter(|(_, mail)| self.shut(mail).is_none())
+        {
             let [from, to] = [mail.from, mail.to].map(|node| &lab.places[node]);
             if to.replica.is_some() && (from.id.shard == shard || to.id.shard == shard) {
                 troubles.extend([Trouble::Lost(number), Trouble::Crash(number)]);
@@ -327,7 +366,12 @@ impl Play {
         for node in self.trial.running(shard) {
             troubles.extend([Trouble::Restart(node), Trouble::Down(node)]);
             for (is_mute, is_deaf) in [(true, false), (false, true), (true, true)] {
-                troubles.extend([false, true].map(|loses| Trouble::Away { node, is_mute, is_deaf, loses }));
+                troubles.extend([false, true].map(|loses| Trouble::Away {
+                    node,
+                    is_mute,
+                    is_deaf,
+                    loses,
+                }));
             }
         }
         troubles
@@ -358,7 +402,9 @@ impl Play {
             let lab = &mut self.trial.lab;
             if shut == Some(false) {
                 lab.mail.push(mail);
-            } else if shut.is_none() && trouble != Some(Trouble::Lost(number)) && lab.places[mail.to].replica.is_some()
+            } else if shut.is_none()
+                && trouble != Some(Trouble::Lost(number))
+                && lab.places[mail.to].replica.is_some()
             {
                 let sent = lab.mail.len();
                 lab.hand(mail.from, mail.to, mail.message);
@@ -370,7 +416,8 @@ impl Play {
         }
         self.load();
         self.hop += 1;
-        // Hops without messages do not count. A replica asks or reports within a few epochs, unless it is stuck.
+        // Hops without messages do not count. A replica asks or reports within a few epochs, unless
+        // it is stuck.
         for _ in 0..2_000 {
             self.trial.lab.pass(HOP_US);
             let now = self.trial.lab.now;
@@ -424,7 +471,8 @@ impl Play {
 pub struct Found {
     /// Schedules played to their end.
     pub schedules: u64,
-    /// Of those, in how many the cut that made the change was decided in a later view than the first.
+    /// Of those, in how many the cut that made the change was decided in a later view than the
+    /// first.
     pub later_views: u64,
     /// The first failures, each with the command that replays it.
     pub failed: Vec<(String, Broken)>,
@@ -466,7 +514,12 @@ impl Found {
     }
 
     fn note(&mut self, scene: &Scene, schedule: &Schedule, result: Check) {
-        let troubles: String = schedule.iter().map(|(hop, number)| format!(" {hop}:{number}")).collect();
-        self.failed.extend(result.err().map(|broken| (format!("smt-sim closing {}{troubles}", scene.name), broken)));
+        let troubles: String =
+            schedule.iter().map(|(hop, number)| format!(" {hop}:{number}")).collect();
+        self.failed.extend(
+            result
+                .err()
+                .map(|broken| (format!("smt-sim closing {}{troubles}", scene.name), broken)),
+        );
     }
 }

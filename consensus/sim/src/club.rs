@@ -1,11 +1,13 @@
-//! A program that spends gas in every way that an object can. It takes little time to run, because it burns fuel in code that it skips.
+//! A program that spends gas in every way that an object can. It takes little time to run, because
+//! it burns fuel in code that it skips.
 
 use crate::random::Random;
 use crate::trader::Call;
 use smt_attacks::{Source, while_fuel};
 use std::sync::LazyLock;
 
-/// Makes the caller a member. No other program of the simulator has a method with this id or the next.
+/// Makes the caller a member. No other program of the simulator has a method with this id or the
+/// next.
 pub const JOIN: u32 = 40;
 
 /// Dismisses the caller.
@@ -34,16 +36,22 @@ pub const BURNT: u64 = 8_000_000;
 
 /// The compiled program.
 pub static MODULE: LazyLock<Vec<u8>> = LazyLock::new(|| {
-    let name =
-        |is_member| format!("(call $caller (i32.const 64)) (call $sponsor (i32.const 64) (i32.const {is_member}))");
-    let schedule = |every_ms| {
+    let name = |is_member| {
         format!(
-            "(drop (call $schedule (i64.const 0) (i64.const {every_ms}) (i32.const {BURN}) (i32.const 0) (i32.const 0)))"
+            "(call $caller (i32.const 64)) (call $sponsor (i32.const 64) (i32.const {is_member}))"
         )
     };
-    let skipped = format!("(block (br_if 0 (local.get 0)) {})", "(drop (call $fuel))".repeat(3_000));
+    let schedule = |every_ms| {
+        format!(
+            "(drop (call $schedule (i64.const 0) (i64.const {every_ms}) (i32.const {BURN}) \
+             (i32.const 0) (i32.const 0)))"
+        )
+    };
+    let skipped =
+        format!("(block (br_if 0 (local.get 0)) {})", "(drop (call $fuel))".repeat(3_000));
     let send = format!(
-        "(call $object (i32.const 64)) (call $send (i32.const 64) (i32.const {PLAN}) (i32.const 0) (i32.const 0))
+        "(call $object (i32.const 64)) (call $send (i32.const 64) (i32.const {PLAN}) (i32.const \
+         0) (i32.const 0))
         (call $declare_gas (i64.const 20000000))"
     );
     let methods: [(u32, &str); 8] = [

@@ -9,8 +9,12 @@ use smt_types::message::Message;
 pub fn describe_event(event: &Event) -> String {
     match event {
         Event::Header(header) => format!("header {}", header.header.epoch),
-        Event::Evidence(evidence, replica) => format!("evidence {} against {replica}", evidence.kind()),
-        Event::HandOver(hand_over) => format!("hand-over {} of {}", hand_over.header.epoch, hand_over.header.shard),
+        Event::Evidence(evidence, replica) => {
+            format!("evidence {} against {replica}", evidence.kind())
+        }
+        Event::HandOver(hand_over) => {
+            format!("hand-over {} of {}", hand_over.header.epoch, hand_over.header.shard)
+        }
         other => format!("{other:?}"),
     }
 }
@@ -31,27 +35,51 @@ pub fn describe(effect: &Effect) -> String {
 /// A message.
 #[must_use]
 pub fn brief(message: &Message) -> String {
-    let bits = |bits: &smt_types::Bitmap| bits.iter().map(|i| i.to_string()).collect::<Vec<_>>().join(",");
+    let bits =
+        |bits: &smt_types::Bitmap| bits.iter().map(|i| i.to_string()).collect::<Vec<_>>().join(",");
     match message {
         Message::Batch(b, _) => {
-            let ids = b.payments.iter().map(|p| format!("{:?}", p.payment.id())).collect::<Vec<_>>().join(" ");
+            let ids = b
+                .payments
+                .iter()
+                .map(|p| format!("{:?}", p.payment.id()))
+                .collect::<Vec<_>>()
+                .join(" ");
             format!("batch {}/{} {:?}: {ids}", b.header.gateway, b.header.number, b.header.digest())
         }
         Message::Vote(v, _) => format!("vote {:?} [{}]", v.header, bits(&v.bits)),
         Message::Certificate(c) => format!("certificate {:?} of {}", c.header, c.votes.len()),
         Message::Applied(a) => {
-            format!("applied {:?} by {} [{}] open {}", a.header, a.replica, bits(&a.bits), a.open_epoch)
+            format!(
+                "applied {:?} by {} [{}] open {}",
+                a.header,
+                a.replica,
+                bits(&a.bits),
+                a.open_epoch
+            )
         }
         Message::Report(r) => format!("report {}/{} of {} batches", r.epoch, r.view, r.bits.len()),
         Message::Proposal(p) => {
-            format!("proposal {}/{} {:?}, {} reports", p.epoch, p.view, p.value.digest(), p.reports.len())
+            format!(
+                "proposal {}/{} {:?}, {} reports",
+                p.epoch,
+                p.view,
+                p.value.digest(),
+                p.reports.len()
+            )
         }
-        Message::CutVote(v) => format!("{:?} {}/{} {:?} by {}", v.phase, v.epoch, v.view, v.value, v.replica),
+        Message::CutVote(v) => {
+            format!("{:?} {}/{} {:?} by {}", v.phase, v.epoch, v.view, v.value, v.replica)
+        }
         Message::ViewChange(c, _) => format!("view change {}/{} by {}", c.epoch, c.view, c.replica),
         Message::Decision(d) => format!("decision {}", d.value.epoch),
-        Message::HeaderSignature(s) => format!("header signature {} by {}", s.header.epoch, s.signature.replica),
+        Message::HeaderSignature(s) => {
+            format!("header signature {} by {}", s.header.epoch, s.signature.replica)
+        }
         Message::Header(h) => format!("header {} of {}", h.header.epoch, h.header.shard),
-        Message::Credits(b) => format!("credits {} under header {}", numbers(&b.parcels), b.header.header.epoch),
+        Message::Credits(b) => {
+            format!("credits {} under header {}", numbers(&b.parcels), b.header.header.epoch)
+        }
         Message::Chain(part) => format!("credits {} of {}", numbers(&part.parcels), part.source),
         Message::Ask(ask) => format!("{ask:?}"),
         Message::Operations(list) => {
@@ -69,9 +97,14 @@ pub fn brief(message: &Message) -> String {
             )
         }
         Message::LogVote(vote) => {
-            format!("{:?} entry {} {:?} by {}", vote.phase, vote.point.position, vote.point.entry, vote.replica)
+            format!(
+                "{:?} entry {} {:?} by {}",
+                vote.phase, vote.point.position, vote.point.entry, vote.replica
+            )
         }
-        Message::LogCertificate(c) => format!("quorum of {:?} for entry {}", c.phase, c.point.position),
+        Message::LogCertificate(c) => {
+            format!("quorum of {:?} for entry {}", c.phase, c.point.position)
+        }
         other => other.kind().into(),
     }
 }
@@ -79,5 +112,7 @@ pub fn brief(message: &Message) -> String {
 /// The numbers of the credits in a stretch.
 fn numbers(Stretch(parcels): &Stretch) -> String {
     let ends = parcels.first().zip(parcels.last());
-    ends.map_or("none".into(), |(first, last)| format!("{}..{}", first.before().count, last.after().count))
+    ends.map_or("none".into(), |(first, last)| {
+        format!("{}..{}", first.before().count, last.after().count)
+    })
 }

@@ -1,4 +1,5 @@
-//! Which faults a run uses, and how strongly: drawn per run (swarm testing), so that runs differ in kind.
+//! Which faults a run uses, and how strongly: drawn per run (swarm testing), so that runs differ in
+//! kind.
 
 use crate::liars::Lie;
 use crate::random::Random;
@@ -141,7 +142,8 @@ pub struct Faults {
     pub is_routed: bool,
     /// Mean time between two shards that die or become slow for some seconds; 0 for none.
     pub relay_trouble: u64,
-    /// Credits that one cut consumes, if that is fewer than usual although the other limits are not small.
+    /// Credits that one cut consumes, if that is fewer than usual although the other limits are not
+    /// small.
     pub cut_credits: Option<u64>,
 }
 
@@ -207,19 +209,32 @@ impl Faults {
         faults
     }
 
-    /// The same faults for 3^`level` shards of three, which share the payments that three shards have otherwise.
+    /// The same faults for 3^`level` shards of three, which share the payments that three shards
+    /// have otherwise.
     pub fn over_shards(&mut self, level: u8, random: &mut Random) {
         let shards = u64::from(ShardAddress::count(level));
-        (self.level, self.replicas, self.burst_every) = (level, 3, if level == 0 { 350_000 } else { 533_000 * shards });
+        (self.level, self.replicas, self.burst_every) =
+            (level, 3, if level == 0 { 350_000 } else { 533_000 * shards });
         if let Some((node, _)) = &mut self.slow {
             *node = random.index(shards as usize * 3);
         }
     }
 
-    /// The same faults for one committee of nine with Byzantine members; in half of the runs those are all the trouble there is.
+    /// The same faults for one committee of nine with Byzantine members; in half of the runs those
+    /// are all the trouble there is.
     pub fn among_liars(&mut self, random: &mut Random) {
         if random.chance(500) {
-            let Faults { delay, sync, batch_max, answer_wait, everywhere, double_spend, overdraft, tight, .. } = *self;
+            let Faults {
+                delay,
+                sync,
+                batch_max,
+                answer_wait,
+                everywhere,
+                double_spend,
+                overdraft,
+                tight,
+                ..
+            } = *self;
             let kept = Faults {
                 delay,
                 sync,
@@ -233,14 +248,19 @@ impl Faults {
             };
             *self = kept;
         }
-        // Liars slow the shard down, and each batch costs some hundred messages. So bursts are longer, and seldom lack funds.
-        (self.level, self.replicas, self.burst_every, self.burst_max, self.amount_max) = (0, 9, 700_000, 10, 20);
+        // Liars slow the shard down, and each batch costs some hundred messages. So bursts are
+        // longer, and seldom lack funds.
+        (self.level, self.replicas, self.burst_every, self.burst_max, self.amount_max) =
+            (0, 9, 700_000, 10, 20);
         (self.tight, self.overdraft) = (self.tight / 8, self.overdraft / 3);
-        // Beside the liars, each further fault takes the quorum away. The shard needs time in between to get anything done.
-        (self.crash, self.partition, self.loss) = (self.crash * 4, self.partition * 3, self.loss / 2);
+        // Beside the liars, each further fault takes the quorum away. The shard needs time in
+        // between to get anything done.
+        (self.crash, self.partition, self.loss) =
+            (self.crash * 4, self.partition * 3, self.loss / 2);
     }
 
-    /// Draws small limits, a network, and its opponents. Windows fill with few payments, so the load is light.
+    /// Draws small limits, a network, and its opponents. Windows fill with few payments, so the
+    /// load is light.
     pub fn draw_small(&mut self, random: &mut Random) {
         (self.level, self.replicas) =
             random.pick(&[(0, 3), (0, 3), (1, 3), (1, 3), (0, 4), (0, 4), (0, 4), (1, 4), (0, 9)]);
@@ -254,18 +274,22 @@ impl Faults {
             queue: random.pick(&[24, 100, 10_000]),
         });
         self.retained = random.chance(800).then(|| random.pick(&[1, 1, 4]));
-        (self.burst_every, self.amount_max) = (if self.level == 0 { 2_000_000 } else { 5_000_000 }, 20);
+        (self.burst_every, self.amount_max) =
+            (if self.level == 0 { 2_000_000 } else { 5_000_000 }, 20);
         self.call_every = random.pick(&[0, 0, 2_000_000]);
-        self.traders = self.call_every > 0 && !self.rogue && self.replicas < 9 && random.chance(300);
+        self.traders =
+            self.call_every > 0 && !self.rogue && self.replicas < 9 && random.chance(300);
         self.slow = self.slow.map(|(_, wait)| (random.index(self.replicas), wait));
         self.leap = random.pick(&[0, 0, 0, 0, 0, 0, 12_000_000, 240_000_000]);
         if self.liars > 0 {
             // Beside the liars, each further fault takes the quorum away.
-            (self.crash, self.partition, self.loss) = (self.crash * 4, self.partition * 3, self.loss / 2);
+            (self.crash, self.partition, self.loss) =
+                (self.crash * 4, self.partition * 3, self.loss / 2);
         }
     }
 
-    /// Draws what troubles credits on long routes. Few operations are called, because many shards are costly to simulate.
+    /// Draws what troubles credits on long routes. Few operations are called, because many shards
+    /// are costly to simulate.
     pub fn draw_routed(&mut self, random: &mut Random) {
         self.is_routed = true;
         self.relay_trouble = random.pick(&[0, 3_000_000, 3_000_000, 10_000_000]);
@@ -274,12 +298,15 @@ impl Faults {
         self.call_every = random.pick(&[0, 2_000_000, 2_000_000]);
         self.traders = self.call_every > 0 && !self.rogue && random.chance(700);
         if random.chance(300) {
-            self.mute = Some((random.pick(&["credits", "chain", "header", "ask"]), random.pick(&[200, 500])));
+            self.mute = Some((
+                random.pick(&["credits", "chain", "header", "ask"]),
+                random.pick(&[200, 500]),
+            ));
         }
     }
 
-    /// Draws what is kept of old epochs, and how cuts are executed. From numbers of its own, so that all else of a run is
-    /// as it was without.
+    /// Draws what is kept of old epochs, and how cuts are executed. From numbers of its own, so
+    /// that all else of a run is as it was without.
     pub fn draw_kept(&mut self, random: &mut Random) {
         self.retained = random.chance(500).then(|| random.pick(&[1, 4]));
         self.cut_slice = random.pick(&[1, 3, 2_048]);
@@ -299,7 +326,9 @@ impl Faults {
             Outage::Kinds(&["cut_vote", "log_vote"]),
             Outage::Kinds(&["report", "operations"]),
         ];
-        self.outage = random.chance(150).then(|| (random.pick(&outages), random.between(21_000_000, 45_000_000)));
+        self.outage = random
+            .chance(150)
+            .then(|| (random.pick(&outages), random.between(21_000_000, 45_000_000)));
         self.deaths = random.chance(if self.outage.is_some() { 600 } else { 200 });
         self.answer_bytes = random.pick(&[1, 2_000, 1 << 20]);
         if has_liars && self.call_every > 0 {
@@ -312,16 +341,18 @@ impl Faults {
         }
     }
 
-    /// Seeds 3, 11, 19 and so on have a stranger, unless they have an outage. Honest callers then stay within their share of the tiny budget.
+    /// Seeds 3, 11, 19 and so on have a stranger, unless they have an outage. Honest callers then
+    /// stay within their share of the tiny budget.
     pub fn draw_hostile(&mut self, seed: u64) {
         self.hostile = seed % 8 == 3 && self.outage.is_none();
         if self.hostile {
-            (self.traders, self.call_every, self.answer_bytes) = (false, self.call_every.max(500_000), 1 << 20);
+            (self.traders, self.call_every, self.answer_bytes) =
+                (false, self.call_every.max(500_000), 1 << 20);
         }
     }
 
-    /// Whether many entries meet tiny answers. A replica that has missed hundreds of entries then takes as long as it otherwise would
-    /// for hundreds of megabytes.
+    /// Whether many entries meet tiny answers. A replica that has missed hundreds of entries then
+    /// takes as long as it otherwise would for hundreds of megabytes.
     pub fn fetches_slowly(&self) -> bool {
         self.answer_bytes < 1 << 20 && (1..300_000).contains(&self.call_every)
     }

@@ -9,8 +9,8 @@ use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
 use smt_types::report::BatchBits;
 use smt_types::vote::{Applied, Certificate, Vote, VotePart};
 use smt_types::{
-    Address, Amount, BatchNumber, Bitmap, DenseTime, Digest, Epoch, Lamport, PaymentId, ReplicaIndex, Seq,
-    ShardAddress, Signature, SignedPayment, Signer,
+    Address, Amount, BatchNumber, Bitmap, DenseTime, Digest, Epoch, Lamport, PaymentId,
+    ReplicaIndex, Seq, ShardAddress, Signature, SignedPayment, Signer,
 };
 
 /// A batch of replica `gateway`, over any payments.
@@ -27,7 +27,12 @@ pub fn batch(lab: &Lab, gateway: usize, number: u64, payments: Vec<SignedPayment
         root: batch::root(&leaves),
         count: payments.len() as u16,
         lamport: Lamport(number + 1),
-        dense: DenseTime { time_us: lab.now, shard: at.shard.index(), replica: at.replica.0, counter: number as u32 },
+        dense: DenseTime {
+            time_us: lab.now,
+            shard: at.shard.index(),
+            replica: at.replica.0,
+            counter: number as u32,
+        },
     };
     let signature = StandIn::new(gateway as u64).sign(&header.digest());
     Batch { header, signature, payments: Bounded::truncated(payments) }
@@ -52,7 +57,13 @@ pub fn vote(node: usize, batch: &Batch, accepts: impl Fn(u16) -> bool) -> Vote {
 
 /// An applied record of replica `node` of the first shard.
 #[must_use]
-pub fn applied(node: usize, committee: Digest, header: Digest, bits: Bitmap, open_epoch: Epoch) -> Applied {
+pub fn applied(
+    node: usize,
+    committee: Digest,
+    header: Digest,
+    bits: Bitmap,
+    open_epoch: Epoch,
+) -> Applied {
     let (replica, signature) = (ReplicaIndex(node as u8), Signature([0; 64]));
     let applied = Applied { committee, header, replica, bits, open_epoch, signature };
     Applied { signature: StandIn::new(node as u64).sign(&applied.digest()), ..applied }
@@ -74,15 +85,23 @@ pub fn one_by_one(credits: &[Credit]) -> Vec<Parcel> {
     credits.iter().scan(Channel::default(), next).collect()
 }
 
-/// Parcels under a header that the keys of the first shard have signed just now. Its outbox ends with the last of them.
+/// Parcels under a header that the keys of the first shard have signed just now. Its outbox ends
+/// with the last of them.
 #[must_use]
-pub fn bundle(lab: &Lab, epoch: Epoch, destination: ShardAddress, parcels: Vec<Parcel>) -> CreditBundle {
+pub fn bundle(
+    lab: &Lab,
+    epoch: Epoch,
+    destination: ShardAddress,
+    parcels: Vec<Parcel>,
+) -> CreditBundle {
     let (sent, received) = (parcels.last().unwrap().after(), Channel::default());
-    let changes = LinkChanges(Bounded::truncated(vec![LinkChange { peer: destination, sent, received }]));
+    let changes =
+        LinkChanges(Bounded::truncated(vec![LinkChange { peer: destination, sent, received }]));
     let mut header = lab.shape.network.genesis_headers[0].clone();
     (header.epoch, header.links, header.dense.time_us) = (epoch, changes.digest(), lab.now);
     let sign = |seat: usize| header.sign(ReplicaIndex(seat as u8), &StandIn::new(seat as u64));
-    let signatures = Bounded::truncated((0..lab.shape.network.committees[0].quorum()).map(sign).collect());
+    let signatures =
+        Bounded::truncated((0..lab.shape.network.committees[0].quorum()).map(sign).collect());
     let header = CertifiedHeader { header, changes, signatures };
     CreditBundle { header, destination, parcels: Stretch(Bounded::truncated(parcels)) }
 }
@@ -102,8 +121,10 @@ pub fn made_up(n: u8) -> BatchBits {
 #[must_use]
 pub fn certificate(votes: &[Vote]) -> Certificate {
     let first = &votes[0];
-    let mut parts: Vec<VotePart> =
-        votes.iter().map(|v| VotePart { replica: v.replica, bits: v.bits.clone(), signature: v.signature }).collect();
+    let mut parts: Vec<VotePart> = votes
+        .iter()
+        .map(|v| VotePart { replica: v.replica, bits: v.bits.clone(), signature: v.signature })
+        .collect();
     parts.sort_by_key(|part| part.replica);
     Certificate {
         committee: first.committee,

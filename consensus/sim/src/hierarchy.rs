@@ -1,8 +1,9 @@
-//! Hierarchies of up to thousands of shards: the replicas' parts in them ([`smt_hierarchy`]) on a network of delays and losses, where
-//! some are dead, late or cut off, and some lie.
+//! Hierarchies of up to thousands of shards: the replicas' parts in them ([`smt_hierarchy`]) on a
+//! network of delays and losses, where some are dead, late or cut off, and some lie.
 //!
-//! The headers are drawn first ([`ledger`]), so the right root of each round is known. Gossip is abstract: whatever is published in a triangle
-//! reaches each of its replicas by the shortest way between partners, or is lost there.
+//! The headers are drawn first ([`ledger`]), so the right root of each round is known. Gossip is
+//! abstract: whatever is published in a triangle reaches each of its replicas by the shortest way
+//! between partners, or is lost there.
 
 pub mod ledger;
 pub mod print;
@@ -40,7 +41,8 @@ pub struct Options {
     pub is_split: bool,
     /// The first shard's headers come so much later than those of the others, microseconds.
     pub lag_us: u64,
-    /// The first shard's time jumps so far ahead, and then runs at half speed until the wall clock has caught up. Microseconds.
+    /// The first shard's time jumps so far ahead, and then runs at half speed until the wall clock
+    /// has caught up. Microseconds.
     pub ahead_us: u64,
     /// The first shard signs headers with absurd epochs and stamps beside its true ones.
     pub signs_nonsense: bool,
@@ -73,7 +75,8 @@ pub struct Round {
     pub cuts: usize,
     /// Of a hundred, those that have the most frequent root.
     pub same: usize,
-    /// Of a hundred, those that have the right root: that of each shard's newest header, by the time when it was made.
+    /// Of a hundred, those that have the right root: that of each shard's newest header, by the
+    /// time when it was made.
     pub right: usize,
     /// Milliseconds from the round's end to its last root: half of them, and all.
     pub ms: (u64, u64),
@@ -89,7 +92,8 @@ pub struct Round {
     pub is_deceived: bool,
 }
 
-/// A message that has passed the gate once for all its receivers: checking each copy would take all the time.
+/// A message that has passed the gate once for all its receivers: checking each copy would take all
+/// the time.
 struct Sent {
     verified: Verified,
     bytes: u64,
@@ -120,14 +124,18 @@ struct World {
 /// Runs a hierarchy. Equal seeds give equal outcomes.
 ///
 /// # Panics
-/// If money does not add up in a round that is over, or an honest replica says what the gate refuses.
+/// If money does not add up in a round that is over, or an honest replica says what the gate
+/// refuses.
 #[must_use]
 pub fn run(options: Options, seed: u64) -> BTreeMap<u64, Round> {
     let mut random = Random::new(seed);
     let shards: Vec<ShardAddress> = ShardAddress::all(options.level).collect();
     let nodes: Vec<NodeId> = shards
         .iter()
-        .flat_map(|shard| (0..REPLICAS).map(|replica| NodeId { shard: *shard, replica: ReplicaIndex(replica as u8) }))
+        .flat_map(|shard| {
+            (0..REPLICAS)
+                .map(|replica| NodeId { shard: *shard, replica: ReplicaIndex(replica as u8) })
+        })
         .collect();
     let stops = shards.iter().filter(|shard| options.stops(**shard));
     let plan = Plan {
@@ -139,8 +147,8 @@ pub fn run(options: Options, seed: u64) -> BTreeMap<u64, Round> {
         stops: stops.map(|shard| (*shard, TROUBLE * EPOCH_US)).collect(),
     };
     let ledger = Ledger::draw(&plan, &mut random);
-    let gate =
-        Gate::new(nodes[0], ledger.network.clone(), Arc::new(StandInChecker)).expect("the network has this shard");
+    let gate = Gate::new(nodes[0], ledger.network.clone(), Arc::new(StandInChecker))
+        .expect("the network has this shard");
     let mut world = World {
         ledger,
         gate,
@@ -155,7 +163,8 @@ pub fn run(options: Options, seed: u64) -> BTreeMap<u64, Round> {
         nodes,
     };
     for number in 0..world.nodes.len() {
-        let start = if world.options.late.contains(&world.nodes[number]) { HEALED * EPOCH_US } else { 0 };
+        let start =
+            if world.options.late.contains(&world.nodes[number]) { HEALED * EPOCH_US } else { 0 };
         world.push(start, Event::Start(number));
     }
     for index in 0..world.ledger.headers.len() {
@@ -211,7 +220,8 @@ impl World {
         }
     }
 
-    /// In each round the first shard sends its triad more headers than a replica keeps. The last of all has the highest epoch there is.
+    /// In each round the first shard sends its triad more headers than a replica keeps. The last of
+    /// all has the highest epoch there is.
     fn publish_nonsense(&mut self) {
         const FLOOD: u64 = 70;
         let first = self.ledger.network.genesis_headers[0].clone();
@@ -221,8 +231,10 @@ impl World {
             for left in (0..FLOOD).rev() {
                 let mut header = first.clone();
                 header.epoch.0 = u64::MAX - (ROUNDS - round) * FLOOD - left;
-                header.dense.time_us = [at + 4 * EPOCH_US, u64::MAX, at + EPOCH_US][(round % 3) as usize];
-                let message = self.check(Message::Header(Box::new(certify(header, LinkChanges::default()))));
+                header.dense.time_us =
+                    [at + 4 * EPOCH_US, u64::MAX, at + EPOCH_US][(round % 3) as usize];
+                let message =
+                    self.check(Message::Header(Box::new(certify(header, LinkChanges::default()))));
                 for to in self.inside(first.shard.parent().unwrap_or(first.shard)) {
                     self.push(at, Event::Message { to, from, message: message.clone() });
                 }
@@ -238,11 +250,13 @@ impl World {
                     let (node, signer) = (self.nodes[number], self.signer(number));
                     let params = Params { round_us: EPOCH_US, ..Params::new(EPOCH_US) };
                     let network = self.ledger.network.clone();
-                    self.replicas.insert(number, Hierarchy::new(node, network, signer, params, now));
+                    self.replicas
+                        .insert(number, Hierarchy::new(node, network, signer, params, now));
                     self.step(now, number, Input::Tick);
                 }
                 Event::Message { to, from, message } => {
-                    if !self.is_dead(to, now) && !self.is_cut(from.shard, self.nodes[to].shard, now) {
+                    if !self.is_dead(to, now) && !self.is_cut(from.shard, self.nodes[to].shard, now)
+                    {
                         self.rounds.entry(now / EPOCH_US).or_default().bytes += message.bytes;
                         self.step(now, to, Input::Message(from, message.verified.clone()));
                     }
@@ -262,7 +276,10 @@ impl World {
 
     fn check(&self, message: Message) -> Rc<Sent> {
         let bytes = message.to_bytes().len() as u64;
-        Rc::new(Sent { verified: smt_hierarchy::verify(&self.gate, message).expect("who lies signs it well"), bytes })
+        Rc::new(Sent {
+            verified: smt_hierarchy::verify(&self.gate, message).expect("who lies signs it well"),
+            bytes,
+        })
     }
 
     fn step(&mut self, now: u64, number: usize, input: Input) {
@@ -287,18 +304,32 @@ impl World {
                     if !self.random.chance(LOSS) {
                         let delay = self.random.between(10_000, 30_000);
                         let to = to.shard.index() as usize * REPLICAS + usize::from(to.replica.0);
-                        self.push(now + delay, Event::Message { to, from: node, message: self.check(message) });
+                        self.push(
+                            now + delay,
+                            Event::Message { to, from: node, message: self.check(message) },
+                        );
                     }
                 }
-                Effect::Publish(triangle, message) if !is_liar => self.gossip(now, number, triangle, &message),
+                Effect::Publish(triangle, message) if !is_liar => {
+                    self.gossip(now, number, triangle, &message)
+                }
                 Effect::Publish(..) => {}
                 Effect::Folded(folded) => {
                     let (whole, _) = *folded;
                     match whole.triangle.parent() {
                         Some(above) if is_liar => {
                             let lie = Summary { root: Field::from_u64(7), supply: 7, ..whole };
-                            let committee = self.ledger.network.committee(node.shard).expect("its shard exists");
-                            let lie = SignedSummary::new(lie, node, committee, self.signer(number).as_ref());
+                            let committee = self
+                                .ledger
+                                .network
+                                .committee(node.shard)
+                                .expect("its shard exists");
+                            let lie = SignedSummary::new(
+                                lie,
+                                node,
+                                committee,
+                                self.signer(number).as_ref(),
+                            );
                             self.gossip(now, number, above, &Message::Summary(Box::new(lie)));
                         }
                         None => {
@@ -321,7 +352,8 @@ impl World {
         for to in self.inside(triangle).filter(|to| *to != from) {
             let [one, other] = [self.nodes[from], self.nodes[to]];
             if !self.random.chance(LOSS) {
-                let hops = distance(one.shard, other.shard) + usize::from(one.replica != other.replica);
+                let hops =
+                    distance(one.shard, other.shard) + usize::from(one.replica != other.replica);
                 let delay = (0..hops).map(|_| self.random.between(15_000, 35_000)).sum::<u64>();
                 self.push(now + delay, Event::Message { to, from: one, message: message.clone() });
             }
@@ -335,22 +367,29 @@ impl World {
         };
         let all: Vec<usize> = (0..self.nodes.len()).filter(counts).collect();
         for round in 1..=ROUNDS {
-            let is_up = |number: &usize| round >= HEALED || !self.options.late.contains(&self.nodes[*number]);
+            let is_up = |number: &usize| {
+                round >= HEALED || !self.options.late.contains(&self.nodes[*number])
+            };
             let up: Vec<usize> = all.iter().copied().filter(is_up).collect();
-            let cuts: Vec<&(u64, Summary)> = up.iter().filter_map(|number| self.roots.get(&(round, *number))).collect();
+            let cuts: Vec<&(u64, Summary)> =
+                up.iter().filter_map(|number| self.roots.get(&(round, *number))).collect();
             let mut counts: BTreeMap<Digest, usize> = BTreeMap::new();
             for (_, cut) in &cuts {
                 *counts.entry(Digest(*cut.root.as_bytes())).or_default() += 1;
             }
             let right = Digest(*self.ledger.root(round).as_bytes());
-            let mut times: Vec<u64> = cuts.iter().map(|(at, _)| at.saturating_sub(round * EPOCH_US) / 1_000).collect();
+            let mut times: Vec<u64> =
+                cuts.iter().map(|(at, _)| at.saturating_sub(round * EPOCH_US) / 1_000).collect();
             times.sort_unstable();
             let share = |count: usize| 100 * count / up.len().max(1);
             let entry = self.rounds.entry(round).or_default();
             entry.cuts = share(cuts.len());
             entry.same = share(counts.values().max().copied().unwrap_or(0));
             entry.right = share(counts.get(&right).copied().unwrap_or(0));
-            entry.ms = (times.get(times.len() / 2).copied().unwrap_or(0), times.last().copied().unwrap_or(0));
+            entry.ms = (
+                times.get(times.len() / 2).copied().unwrap_or(0),
+                times.last().copied().unwrap_or(0),
+            );
             entry.open = cuts.iter().map(|(_, cut)| cut.open).max().unwrap_or(0);
             entry.is_deceived = self.closed.iter().any(|(of, root)| *of == round && *root != right);
             entry.bytes /= self.nodes.len() as u64;

@@ -1,7 +1,9 @@
-//! A Byzantine member without a script. It remembers all that it hears, and keeps making random moves: it signs any well-formed record about
-//! payments, repeats and replays what it knows, and holds messages back for a long time.
+//! A Byzantine member without a script. It remembers all that it hears, and keeps making random
+//! moves: it signs any well-formed record about payments, repeats and replays what it knows, and
+//! holds messages back for a long time.
 //!
-//! Each run draws how often it makes each move, and to whom it speaks. A [`Liar`](crate::liars::Liar) alters what the replica behind it sends.
+//! Each run draws how often it makes each move, and to whom it speaks. A
+//! [`Liar`](crate::liars::Liar) alters what the replica behind it sends.
 
 use crate::forge;
 use crate::keys::StandIn;
@@ -13,8 +15,8 @@ use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::message::{Message, NodeId, Records};
 use smt_types::vote::{Applied, Vote};
 use smt_types::{
-    BatchNumber, Bitmap, Bounded, DenseTime, Digest, Epoch, Lamport, ReplicaIndex, Signature, SignedPayment, Signer,
-    Slot,
+    BatchNumber, Bitmap, Bounded, DenseTime, Digest, Epoch, Lamport, ReplicaIndex, Signature,
+    SignedPayment, Signer, Slot,
 };
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -84,7 +86,8 @@ impl Improviser {
     /// Draws the habits of the member at seat `me`, which has the keys with the number `keys`.
     #[must_use]
     pub fn draw(shape: &Shape, me: NodeId, keys: u64, random: &mut Random) -> Improviser {
-        let all = [Move::Batch, Move::Repeat, Move::Certify, Move::Apply, Move::Replay, Move::Contest];
+        let all =
+            [Move::Batch, Move::Repeat, Move::Certify, Move::Apply, Move::Replay, Move::Contest];
         let mut moves = vec![Move::Batch];
         for next in all {
             moves.extend(std::iter::repeat_n(next, random.pick(&[0, 2, 8, 32])));
@@ -105,7 +108,9 @@ impl Improviser {
             template,
             replicas: shape.replicas as u8,
             moves,
-            pause_us: random.pick(&[5_000, 15_000, 50_000]) * shape.replicas as u64 * shape.shards.len() as u64,
+            pause_us: random.pick(&[5_000, 15_000, 50_000])
+                * shape.replicas as u64
+                * shape.shards.len() as u64,
             reach: random.pick(&[600, 850, 1_000, 1_000]),
             hoards: (
                 random.pick(&["nothing", "certificate", "certificate", "applied"]),
@@ -114,7 +119,14 @@ impl Improviser {
             hoard: Vec::new(),
             released_at: 0,
             heard: BTreeMap::new(),
-            favourite: random.pick(&["applied", "applied", "batch", "certificate", "cut_vote", "report"]),
+            favourite: random.pick(&[
+                "applied",
+                "applied",
+                "batch",
+                "certificate",
+                "cut_vote",
+                "report",
+            ]),
             payments: BTreeMap::new(),
             slots: Vec::new(),
             batches: Vec::new(),
@@ -158,19 +170,23 @@ impl Improviser {
         random.wait(self.pause_us)
     }
 
-    /// The rows by which its replica knows the numbers of the batches that it has signed since the last call.
+    /// The rows by which its replica knows the numbers of the batches that it has signed since the
+    /// last call.
     pub fn take_writes(&mut self) -> Vec<Write> {
         std::mem::take(&mut self.writes)
     }
 
-    /// Makes one move, and returns what leaves now. `decided` is the newest cut that its replica has executed.
+    /// Makes one move, and returns what leaves now. `decided` is the newest cut that its replica
+    /// has executed.
     pub fn act(&mut self, now: u64, decided: Epoch, random: &mut Random) -> Vec<Sent> {
         let mut sent = Vec::new();
         let seats = (0..self.replicas).map(ReplicaIndex);
         let messages = match random.pick(&self.moves) {
             Move::Replay => {
                 let receiver = ReplicaIndex(random.below(self.replicas.into()) as u8);
-                sent.extend(self.replay(random).into_iter().map(|message| (vec![receiver], message)));
+                sent.extend(
+                    self.replay(random).into_iter().map(|message| (vec![receiver], message)),
+                );
                 Vec::new()
             }
             Move::Certify => self.certify(random).unwrap_or_default(),
@@ -189,10 +205,14 @@ impl Improviser {
         sent
     }
 
-    /// A stretch of old messages. Now and then each record comes as an answer to a request for records, which nobody has made.
+    /// A stretch of old messages. Now and then each record comes as an answer to a request for
+    /// records, which nobody has made.
     fn replay(&self, random: &mut Random) -> Vec<Rc<Message>> {
-        let other = self.heard.keys().nth(random.index(self.heard.len())).filter(|_| random.chance(300));
-        let Some(heard) = self.heard.get(other.unwrap_or(&self.favourite)) else { return Vec::new() };
+        let other =
+            self.heard.keys().nth(random.index(self.heard.len())).filter(|_| random.chance(300));
+        let Some(heard) = self.heard.get(other.unwrap_or(&self.favourite)) else {
+            return Vec::new();
+        };
         let stretch = heard.iter().skip(random.index(heard.len())).take(random.pick(&[1, 16, 256]));
         if random.chance(800) {
             return stretch.cloned().collect();
@@ -234,22 +254,34 @@ impl Improviser {
         Some(batch.into_iter().chain([Message::Certificate(Box::new(certificate))]).collect())
     }
 
-    fn sign(&mut self, next: Move, now: u64, decided: Epoch, random: &mut Random) -> Option<Message> {
+    fn sign(
+        &mut self,
+        next: Move,
+        now: u64,
+        decided: Epoch,
+        random: &mut Random,
+    ) -> Option<Message> {
         let (me, signature) = (self.template.gateway, Signature([0; 64]));
         Some(match next {
             Move::Batch => {
                 let first = *any(&self.slots, random)?;
                 let run = self.payments.range(first..).take(random.pick(&[1, 2, 6]));
-                self.last = run.map(|(_, rivals)| rivals[random.index(rivals.len())].clone()).collect();
+                self.last =
+                    run.map(|(_, rivals)| rivals[random.index(rivals.len())].clone()).collect();
                 self.batch(now)?
             }
             Move::Repeat => self.batch(now)?,
             Move::Apply => {
                 let header = &any(&self.batches, random)?.header;
-                let (bits, open_epoch) = (any_bits(header.count, random), Epoch(decided.0 + random.below(3)));
+                let (bits, open_epoch) =
+                    (any_bits(header.count, random), Epoch(decided.0 + random.below(3)));
                 let (committee, header) = (header.committee, header.digest());
-                let applied = Applied { committee, header, replica: me, bits, open_epoch, signature };
-                Message::Applied(Box::new(Applied { signature: self.signer.sign(&applied.digest()), ..applied }))
+                let applied =
+                    Applied { committee, header, replica: me, bits, open_epoch, signature };
+                Message::Applied(Box::new(Applied {
+                    signature: self.signer.sign(&applied.digest()),
+                    ..applied
+                }))
             }
             Move::Contest => {
                 let rivals = &self.payments[any(&self.slots, random)?];
@@ -265,11 +297,20 @@ impl Improviser {
         self.template.number.0 += 1;
         let leaves: Vec<Digest> = self.last.iter().map(SignedPayment::leaf).collect();
         let dense = DenseTime { time_us: now, ..self.template.dense };
-        let header = BatchHeader { root: batch::root(&leaves), count: leaves.len() as u16, dense, ..self.template };
-        let (digest, key) = (header.digest(), stored::number_key(Epoch(0), header.gateway, header.number));
+        let header = BatchHeader {
+            root: batch::root(&leaves),
+            count: leaves.len() as u16,
+            dense,
+            ..self.template
+        };
+        let (digest, key) =
+            (header.digest(), stored::number_key(Epoch(0), header.gateway, header.number));
         self.writes.push(stored::put(Column::Number, key, &digest));
-        let batch =
-            Batch { header, signature: self.signer.sign(&digest), payments: Bounded::truncated(self.last.clone()) };
+        let batch = Batch {
+            header,
+            signature: self.signer.sign(&digest),
+            payments: Bounded::truncated(self.last.clone()),
+        };
         self.batches.push(batch.clone());
         Some(Message::Batch(Box::new(batch), None))
     }

@@ -1,13 +1,15 @@
 //! Stand-in signatures.
 //!
-//! Real signatures would cost minutes for 200 seeds and test nothing of the protocol. Here a signature is a hash keyed with a secret that
-//! follows from the public key, behind the same [`Signer`] and [`Checker`] traits. A wrong key, a wrong digest or an altered byte is refused as
-//! in the real schemes. Committees of such keys have no proof of possession ([`smt_types::Committee::assume_possessed`]).
+//! Real signatures would cost minutes for 200 seeds and test nothing of the protocol. Here a
+//! signature is a hash keyed with a secret that follows from the public key, behind the same
+//! [`Signer`] and [`Checker`] traits. A wrong key, a wrong digest or an altered byte is refused as
+//! in the real schemes. Committees of such keys have no proof of possession
+//! ([`smt_types::Committee::assume_possessed`]).
 
 use smt_types::crypto::Field;
 use smt_types::{
-    Checker, Digest, Domain, JubPublicKey, JubSignature, Operation, Payment, PublicKey, ReplicaKeys, Signature,
-    SignedOperation, SignedPayment, Signer, SnapshotHeader, hash,
+    Checker, Digest, Domain, JubPublicKey, JubSignature, Operation, Payment, PublicKey,
+    ReplicaKeys, Signature, SignedOperation, SignedPayment, Signer, SnapshotHeader, hash,
 };
 
 fn stamp(key: &[u8; 32], message: &[u8; 32], scheme: u8) -> [u8; 64] {
@@ -22,7 +24,8 @@ fn stamp(key: &[u8; 32], message: &[u8; 32], scheme: u8) -> [u8; 64] {
     out
 }
 
-/// Half of the BLAKE3 digest. Poseidon would take a sixth of a simulation's time, and only circuits need it.
+/// Half of the BLAKE3 digest. Poseidon would take a sixth of a simulation's time, and only circuits
+/// need it.
 fn header_message(header: &SnapshotHeader) -> Field {
     Field::from_digest_halves(&header.digest()).0
 }

@@ -1,4 +1,5 @@
-//! A network under manual control, for crafted schedules: nothing is delivered, and no time passes, unless the test says so.
+//! A network under manual control, for crafted schedules: nothing is delivered, and no time passes,
+//! unless the test says so.
 
 use crate::keys::{self, StandIn};
 use crate::machine::{Machine, PACE_US, answer_follower, ask_for_news};
@@ -14,8 +15,8 @@ use smt_consensus::{Done, Effect, Effects, Event, Input, Replica, Stage, Unorder
 use smt_ledger::ShardLedger;
 use smt_types::message::{Message, NodeId};
 use smt_types::{
-    Address, Amount, Canonical, Digest, Domain, Payment, PaymentId, Reconfiguration, ReplicaIndex, Seq,
-    SignedOperation, SignedPayment, hash,
+    Address, Amount, Canonical, Digest, Domain, Payment, PaymentId, Reconfiguration, ReplicaIndex,
+    Seq, SignedOperation, SignedPayment, hash,
 };
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -34,13 +35,15 @@ pub struct Node {
     pub ahead_us: i64,
     /// Whether its executor waits for [`Lab::run_job`]. Otherwise it runs each job at once.
     pub is_slow: bool,
-    /// Jobs that wait for its executor. They outlive a crash, so that their results can come too late.
+    /// Jobs that wait for its executor. They outlive a crash, so that their results can come too
+    /// late.
     pub jobs: VecDeque<Job>,
     /// What its operator has approved.
     approved: Vec<Reconfiguration>,
     /// When it asks for news next, if it follows.
     follows_at: u64,
-    /// Digest of all its inputs and their times: its state follows from them. Kept where there is a watch.
+    /// Digest of all its inputs and their times: its state follows from them. Kept where there is a
+    /// watch.
     trail: Digest,
 }
 
@@ -88,7 +91,8 @@ pub struct Lab {
     pub epoch_us: u64,
     /// Its [`Params::hold_max`], likewise.
     pub hold_max: usize,
-    /// Its [`Params::answer_wait_us`], likewise. With 0, each call gets a batch or an entry of its own, as crafted schedules need.
+    /// Its [`Params::answer_wait_us`], likewise. With 0, each call gets a batch or an entry of its
+    /// own, as crafted schedules need.
     pub answer_wait_us: u64,
     /// Its [`Params::cut_credits`], likewise.
     pub cut_credits: u64,
@@ -150,7 +154,8 @@ impl Lab {
         (lab, first, second)
     }
 
-    /// Starts a machine from genesis, with keys of its own for a seat. Its number is that of its keys.
+    /// Starts a machine from genesis, with keys of its own for a seat. Its number is that of its
+    /// keys.
     pub fn add(&mut self, id: NodeId) -> usize {
         let node = self.places.len();
         self.places.push(Node {
@@ -169,7 +174,8 @@ impl Lab {
         node
     }
 
-    /// Starts a newcomer for the seat of `old`. Returns its number, and the change that gives it the seat.
+    /// Starts a newcomer for the seat of `old`. Returns its number, and the change that gives it
+    /// the seat.
     pub fn newcomer(&mut self, old: usize) -> (usize, Reconfiguration) {
         let new = self.add(self.places[old].id);
         (new, self.places[old].machine.change_to(new as u64))
@@ -193,7 +199,10 @@ impl Lab {
         let copy = |node: &Node| Node {
             id: node.id,
             store: node.store.clone(),
-            replica: node.replica.as_ref().map(|replica| replica.copy(Box::new(StandIn::new(node.machine.keys)))),
+            replica: node
+                .replica
+                .as_ref()
+                .map(|replica| replica.copy(Box::new(StandIn::new(node.machine.keys)))),
             machine: node.machine.copy(&self.shape),
             ahead_us: node.ahead_us,
             is_slow: node.is_slow,
@@ -222,7 +231,8 @@ impl Lab {
         }
     }
 
-    /// Two networks with one digest go on alike: their replicas have had the same inputs, and the same messages are on their way.
+    /// Two networks with one digest go on alike: their replicas have had the same inputs, and the
+    /// same messages are on their way.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let mut hasher = hash::hasher(Domain::DevelopmentSeed);
@@ -258,9 +268,18 @@ impl Lab {
     /// Starts a replica from its store.
     pub fn start(&mut self, node: usize) {
         self.note(node, b"start");
-        let Lab { cut_slice, backlog_bytes, hold_max, answer_wait_us, epoch_us, cut_credits, .. } = *self;
-        let params =
-            Params { answer_wait_us, cut_slice, backlog_bytes, hold_max, epoch_us, cut_credits, ..Params::default() };
+        let Lab {
+            cut_slice, backlog_bytes, hold_max, answer_wait_us, epoch_us, cut_credits, ..
+        } = *self;
+        let params = Params {
+            answer_wait_us,
+            cut_slice,
+            backlog_bytes,
+            hold_max,
+            epoch_us,
+            cut_credits,
+            ..Params::default()
+        };
         let at = &mut self.places[node];
         let now = self.now.saturating_add_signed(at.ahead_us);
         at.replica = Some(at.machine.start(&self.shape, &at.store, params, now).unwrap());
@@ -287,7 +306,9 @@ impl Lab {
     pub fn run_job(&mut self, node: usize) -> bool {
         let Some(job) = self.places[node].jobs.pop_front() else { return false };
         let results = job.run();
-        if let (Some(watch), Some(replica), None) = (&mut self.watch, &self.places[node].replica, &self.broken) {
+        if let (Some(watch), Some(replica), None) =
+            (&mut self.watch, &self.places[node].replica, &self.broken)
+        {
             self.broken = watch.gas.runs(replica.ledger(), &results).err();
         }
         self.take(node, Input::Ran(results));
@@ -329,13 +350,19 @@ impl Lab {
         at.jobs.extend(effects.run);
         for effect in effects.out {
             match effect {
-                Effect::Send(to, ask @ Message::Ask(_)) if follows => self.ask_member(node, to, ask),
+                Effect::Send(to, ask @ Message::Ask(_)) if follows => {
+                    self.ask_member(node, to, ask)
+                }
                 Effect::Send(..) | Effect::Broadcast(_) | Effect::Publish(_) if follows => {}
                 Effect::Send(to, message) => self.post(node, &message, |member| member == to),
-                Effect::Broadcast(message) => self.post(node, &message, |to| to.shard == id.shard && to != id),
+                Effect::Broadcast(message) => {
+                    self.post(node, &message, |to| to.shard == id.shard && to != id)
+                }
                 Effect::Publish(_) if !self.gossips => {}
                 Effect::Publish(header) => {
-                    self.post(node, &Message::Header(header), |to| to.shard.parent() == id.shard.parent() && to != id);
+                    self.post(node, &Message::Header(header), |to| {
+                        to.shard.parent() == id.shard.parent() && to != id
+                    });
                 }
                 Effect::Event(event) => {
                     self.places[node].machine.hear(&event);
@@ -352,15 +379,21 @@ impl Lab {
 
     /// A message leaves for each machine of a seat that `fits`, unless it follows.
     fn post(&mut self, from: usize, message: &Message, fits: impl Fn(NodeId) -> bool) {
-        let is_reached = |at: &Node| !self.is_sparse || self.shape.connects(self.places[from].id, at.id);
-        let members = self.places.iter().enumerate().filter(|(_, at)| fits(at.id) && !at.follows() && is_reached(at));
+        let is_reached =
+            |at: &Node| !self.is_sparse || self.shape.connects(self.places[from].id, at.id);
+        let members = self
+            .places
+            .iter()
+            .enumerate()
+            .filter(|(_, at)| fits(at.id) && !at.follows() && is_reached(at));
         self.mail.extend(members.map(|(to, _)| Mail { from, to, message: message.clone() }));
     }
 
     /// A follower asks the replica of a seat, or another one of its shard if that is not up.
     fn ask_member(&mut self, from: usize, seat: NodeId, message: Message) {
         let is_up = |at: &Node| at.id.shard == seat.shard && at.replica.is_some() && !at.follows();
-        let up: Vec<usize> = (0..self.places.len()).filter(|node| is_up(&self.places[*node])).collect();
+        let up: Vec<usize> =
+            (0..self.places.len()).filter(|node| is_up(&self.places[*node])).collect();
         let other = up.get(usize::from(seat.replica.0) % up.len().max(1));
         let to = up.iter().find(|node| self.places[**node].id == seat).or(other);
         self.mail.extend(to.map(|&to| Mail { from, to, message }));
@@ -370,7 +403,11 @@ impl Lab {
     fn follow(&mut self, node: usize) {
         self.places[node].follows_at = self.now + PACE_US;
         let replica = ReplicaIndex((self.now / PACE_US % self.shape.replicas as u64) as u8);
-        self.ask_member(node, NodeId { replica, ..self.places[node].id }, ask_for_news(self.replica(node)));
+        self.ask_member(
+            node,
+            NodeId { replica, ..self.places[node].id },
+            ask_for_news(self.replica(node)),
+        );
     }
 
     /// Hands a message to a replica through its gate.
@@ -378,17 +415,29 @@ impl Lab {
         let sender = self.places[from].id;
         let at = &self.places[to];
         if let (Message::Ask(ask), true) = (&message, self.places[from].follows()) {
-            let answers = answer_follower(&at.store, at.id.shard, self.now.saturating_add_signed(at.ahead_us), ask);
-            return self.mail.extend(answers.into_iter().map(|message| Mail { from: to, to: from, message }));
+            let answers = answer_follower(
+                &at.store,
+                at.id.shard,
+                self.now.saturating_add_signed(at.ahead_us),
+                ask,
+            );
+            return self.mail.extend(answers.into_iter().map(|message| Mail {
+                from: to,
+                to: from,
+                message,
+            }));
         }
         match at.machine.gate.message(sender, message) {
             Ok(verified) => self.step(to, Input::Message(sender, verified)),
-            Err(Refused::Unknown(_)) => {
-                self.mail.push(Mail { from: to, to: from, message: at.machine.ask_for_hand_overs() })
-            }
+            Err(Refused::Unknown(_)) => self.mail.push(Mail {
+                from: to,
+                to: from,
+                message: at.machine.ask_for_hand_overs(),
+            }),
             Err(Refused::Closed(_)) => {}
             Err(error) => {
-                let is_liar = self.watch.as_ref().is_some_and(|watch| watch.liars.contains(&sender));
+                let is_liar =
+                    self.watch.as_ref().is_some_and(|watch| watch.liars.contains(&sender));
                 assert!(is_liar, "the gate accepts what is well signed: {error}");
             }
         }
@@ -421,13 +470,16 @@ impl Lab {
     #[must_use]
     pub fn stages(&self, node: usize, stage: Stage) -> Vec<PaymentId> {
         let reported = self.events.iter().filter_map(|(at, event)| match event {
-            Event::Stages { stage: s, payments, .. } if *at == node && *s == stage => Some(payments),
+            Event::Stages { stage: s, payments, .. } if *at == node && *s == stage => {
+                Some(payments)
+            }
             _ => None,
         });
         reported.flatten().map(|(id, _)| *id).collect()
     }
 
-    /// Takes the gateways' votes out of the batches on their way: voters have no certificates yet then.
+    /// Takes the gateways' votes out of the batches on their way: voters have no certificates yet
+    /// then.
     pub fn part_votes(&mut self) {
         for mail in &mut self.mail {
             if let Message::Batch(_, vote) = &mut mail.message {
@@ -441,10 +493,17 @@ impl Lab {
         let end = self.now + us;
         loop {
             let places = || self.places.iter().enumerate();
-            let due = |at: &Node| Some(at.replica.as_ref()?.deadline()?.saturating_add_signed(-at.ahead_us));
+            let due = |at: &Node| {
+                Some(at.replica.as_ref()?.deadline()?.saturating_add_signed(-at.ahead_us))
+            };
             let ticks = places().filter_map(|(node, at)| Some((due(at)?, node, false)));
-            let news = places().filter(|(_, at)| at.follows()).map(|(node, at)| (at.follows_at, node, true));
-            let Some((at, node, asks)) = ticks.chain(news).min().filter(|(at, ..)| *at <= end) else { break };
+            let news = places()
+                .filter(|(_, at)| at.follows())
+                .map(|(node, at)| (at.follows_at, node, true));
+            let Some((at, node, asks)) = ticks.chain(news).min().filter(|(at, ..)| *at <= end)
+            else {
+                break;
+            };
             self.now = self.now.max(at);
             if asks { self.follow(node) } else { self.step(node, Input::Tick) }
         }
@@ -461,7 +520,8 @@ impl Lab {
 
     /// A client submits a payment; the gateway makes its batch at once.
     pub fn submit(&mut self, node: usize, payment: &SignedPayment) {
-        let verified = self.places[node].machine.gate.payment(payment.clone()).expect("payments are signed");
+        let verified =
+            self.places[node].machine.gate.payment(payment.clone()).expect("payments are signed");
         self.step(node, Input::Submit(1, verified));
     }
 
@@ -485,7 +545,13 @@ impl Lab {
     #[must_use]
     pub fn owner(&self, node: usize, n: usize) -> Owner {
         let shard = self.places[node].id.shard;
-        *self.shape.owners.iter().filter(|owner| owner.shard == shard).nth(n).expect("every shard has its owners")
+        *self
+            .shape
+            .owners
+            .iter()
+            .filter(|owner| owner.shard == shard)
+            .nth(n)
+            .expect("every shard has its owners")
     }
 
     /// The live balance of an account at a replica.

@@ -1,7 +1,9 @@
-//! Byzantine replicas: honest ones whose messages are altered on their way out, for each receiver in its own way.
+//! Byzantine replicas: honest ones whose messages are altered on their way out, for each receiver
+//! in its own way.
 //!
-//! A liar signs with its own key alone; other replicas' records it can only repeat, hold back or spoil. Its store and ledger are those of an
-//! honest replica, so that it always knows what would do harm.
+//! A liar signs with its own key alone; other replicas' records it can only repeat, hold back or
+//! spoil. Its store and ledger are those of an honest replica, so that it always knows what would
+//! do harm.
 
 use crate::forge;
 use crate::keys::StandIn;
@@ -14,8 +16,8 @@ use smt_types::message::{MAX_MESSAGE_BYTES, Message, VoteRefusal};
 use smt_types::report::{BatchBits, Report};
 use smt_types::vote::Certificate;
 use smt_types::{
-    Bitmap, Canonical, DenseTime, Digest, Epoch, Lamport, LogPoint, ReplicaIndex, Seq, Signature, SignedPayment,
-    Signer, View,
+    Bitmap, Canonical, DenseTime, Digest, Epoch, Lamport, LogPoint, ReplicaIndex, Seq, Signature,
+    SignedPayment, Signer, View,
 };
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -23,13 +25,16 @@ use std::rc::Rc;
 /// What a liar does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Lie {
-    /// Two batches with one number, two proposals in one view, two entries of the log at one position: one for each half of the others.
+    /// Two batches with one number, two proposals in one view, two entries of the log at one
+    /// position: one for each half of the others.
     Equivocate,
-    /// Votes for payments, cuts and entries that say the opposite to every other receiver; view changes that forget what was prepared.
+    /// Votes for payments, cuts and entries that say the opposite to every other receiver; view
+    /// changes that forget what was prepared.
     DoubleVote,
     /// Headers with another state root.
     WrongRoot,
-    /// Certificates and decisions with votes that nobody cast; payments it claims to have applied; batches that do not exist.
+    /// Certificates and decisions with votes that nobody cast; payments it claims to have applied;
+    /// batches that do not exist.
     Forge,
     /// Says nothing for seconds.
     Silent,
@@ -39,18 +44,22 @@ pub enum Lie {
     Withhold,
     /// Repeats old messages of everybody.
     Replay,
-    /// Names the worst value that a record can carry: the last epoch or view there is, clocks at the edge of what is believed, old batches.
+    /// Names the worst value that a record can carry: the last epoch or view there is, clocks at
+    /// the edge of what is believed, old batches.
     Extreme,
     /// Overwrites any bytes of any message with the lowest or highest value, and signs the result.
     Garble,
-    /// Reports for the next epoch as soon as it sees a proposal, with any stamp. It never suspects, approves or lists a slot.
+    /// Reports for the next epoch as soon as it sees a proposal, with any stamp. It never suspects,
+    /// approves or lists a slot.
     Early,
     /// Stamps everything as far above the newest cut as could be accepted.
     Hurry,
-    /// Sends nothing for the log, and never suspects. As a proposer it joins no more reports than it must.
+    /// Sends nothing for the log, and never suspects. As a proposer it joins no more reports than
+    /// it must.
     Idle,
-    /// As the sequencer, sends two replicas other entries than the rest. Holds its votes for the log back until it reports, when the others
-    /// suspect already, and names that entry in its report.
+    /// As the sequencer, sends two replicas other entries than the rest. Holds its votes for the
+    /// log back until it reports, when the others suspect already, and names that entry in its
+    /// report.
     Split,
 }
 
@@ -120,8 +129,8 @@ pub struct Liar {
 pub type Told = (u64, Rc<Message>, Option<Lie>);
 
 impl Liar {
-    /// Draws what replica `index` of a committee does. `has_to_return`: there are more liars than the committee bears, and this one
-    /// signs nothing false.
+    /// Draws what replica `index` of a committee does. `has_to_return`: there are more liars than
+    /// the committee bears, and this one signs nothing false.
     #[must_use]
     pub fn draw(index: usize, has_to_return: bool, random: &mut Random) -> Liar {
         let kinds: &[Lie] = if has_to_return { &Lie::HONEST_RECORDS } else { &Lie::ALL };
@@ -146,7 +155,8 @@ impl Liar {
         }
     }
 
-    /// The same liar in a shard other than the first, where its seat differs from the number of its keys.
+    /// The same liar in a shard other than the first, where its seat differs from the number of its
+    /// keys.
     #[must_use]
     pub fn seated(self, me: ReplicaIndex) -> Liar {
         Liar { me, ..self }
@@ -164,8 +174,8 @@ impl Liar {
         self.lies.iter().all(|lie| Lie::HONEST_RECORDS.contains(lie))
     }
 
-    /// What of a message reaches the honest replica behind the liar. Its own lies do not: they would make it retire, and the liar
-    /// silent.
+    /// What of a message reaches the honest replica behind the liar. Its own lies do not: they
+    /// would make it retire, and the liar silent.
     pub fn hear(&mut self, message: &Message) -> Option<Message> {
         if self.lies.contains(&Lie::Replay) {
             if self.heard.len() >= KEPT {
@@ -192,19 +202,31 @@ impl Liar {
         };
         match message {
             _ if signer == Some(self.me) => None,
-            Message::Report(report) if self.lies.contains(&Lie::Idle) && report.replica.0 >= 7 => None,
+            Message::Report(report) if self.lies.contains(&Lie::Idle) && report.replica.0 >= 7 => {
+                None
+            }
             Message::Records(_) => Some(Message::Records(Box::default())),
             Message::Certificate(certificate) => {
-                let others = certificate.votes.iter().filter(|part| part.replica != self.me).cloned();
+                let others =
+                    certificate.votes.iter().filter(|part| part.replica != self.me).cloned();
                 let votes = Bounded::truncated(others.collect());
-                Some(Message::Certificate(Box::new(Certificate { votes, ..certificate.as_ref().clone() })))
+                Some(Message::Certificate(Box::new(Certificate {
+                    votes,
+                    ..certificate.as_ref().clone()
+                })))
             }
             _ => Some(message.clone()),
         }
     }
 
     /// What goes to `to` instead of an honest message.
-    pub fn tell(&mut self, to: usize, message: &Rc<Message>, now: u64, random: &mut Random) -> Vec<Told> {
+    pub fn tell(
+        &mut self,
+        to: usize,
+        message: &Rc<Message>,
+        now: u64,
+        random: &mut Random,
+    ) -> Vec<Told> {
         let mut sent = vec![(0, message.clone(), None)];
         if let Message::LogVote(vote) | Message::Entry(_, Some(vote)) = message.as_ref()
             && self.withheld.is_none_or(|first| first.term < vote.term)
@@ -214,7 +236,9 @@ impl Liar {
         for lie in &self.lies {
             match lie {
                 // Four seconds of each eight, each liar at its own time.
-                Lie::Silent if (now / 4_000_000 + u64::from(self.me.0)).is_multiple_of(2) => return Vec::new(),
+                Lie::Silent if (now / 4_000_000 + u64::from(self.me.0)).is_multiple_of(2) => {
+                    return Vec::new();
+                }
                 Lie::Silent => {}
                 Lie::Stale => sent.iter_mut().for_each(|(wait, _, lie)| {
                     *wait += random.between(300_000, 4_000_000);
@@ -233,11 +257,17 @@ impl Liar {
                     }
                 }
                 Lie::Replay => {
-                    if let Some(old) = self.heard.get(random.index(self.heard.len())).filter(|_| random.chance(200)) {
+                    if let Some(old) = self
+                        .heard
+                        .get(random.index(self.heard.len()))
+                        .filter(|_| random.chance(200))
+                    {
                         sent.push((random.below(100_000), old.clone(), Some(Lie::Replay)));
                     }
                 }
-                Lie::Idle | Lie::Split if matches!(**message, Message::LogVote(_) | Message::LogCertificate(_)) => {
+                Lie::Idle | Lie::Split
+                    if matches!(**message, Message::LogVote(_) | Message::LogCertificate(_)) =>
+                {
                     return Vec::new();
                 }
                 Lie::Idle if matches!(**message, Message::Entry(..)) => return Vec::new(),
@@ -250,7 +280,9 @@ impl Liar {
                     if let Some(other) = other {
                         sent = vec![(0, Rc::new(self.sign(other)), Some(*lie))];
                     }
-                    if let (Lie::Split, Message::Report(_), Some(vote)) = (lie, &**message, self.withheld) {
+                    if let (Lie::Split, Message::Report(_), Some(vote)) =
+                        (lie, &**message, self.withheld)
+                    {
                         sent.insert(0, (0, Rc::new(Message::LogVote(Box::new(vote))), Some(*lie)));
                     }
                 }
@@ -260,9 +292,17 @@ impl Liar {
     }
 
     /// What it sends to all on receiving a message, and after how long.
-    pub fn run_ahead(&self, heard: &Message, now: u64, random: &mut Random) -> Option<(u64, Rc<Message>)> {
+    pub fn run_ahead(
+        &self,
+        heard: &Message,
+        now: u64,
+        random: &mut Random,
+    ) -> Option<(u64, Rc<Message>)> {
         let Message::Proposal(proposal) = heard else { return None };
-        let (value, other) = (&proposal.value, proposal.reports.first().filter(|_| self.lies.contains(&Lie::Early))?);
+        let (value, other) = (
+            &proposal.value,
+            proposal.reports.first().filter(|_| self.lies.contains(&Lie::Early))?,
+        );
         let mut report = Report {
             epoch: Epoch(value.epoch.0.saturating_add(1)),
             view: View(0),
@@ -316,7 +356,9 @@ impl Liar {
             Message::CutVote(vote) => own!(vote),
             Message::ViewChange(change, _) => own!(change),
             Message::LogVote(vote) => own!(vote),
-            Message::Batch(batch, _) => sign(&mut batch.signature, batch.header.gateway, batch.header.digest()),
+            Message::Batch(batch, _) => {
+                sign(&mut batch.signature, batch.header.gateway, batch.header.digest())
+            }
             Message::Entry(entry, vote) => {
                 let SignedEntryHeader { header, signature } = &mut entry.signed;
                 sign(signature, header.sequencer, header.digest());
@@ -325,7 +367,9 @@ impl Liar {
                     own!(vote);
                 }
             }
-            Message::HeaderSignature(signed) => signed.signature = signed.header.sign(self.me, &self.signer),
+            Message::HeaderSignature(signed) => {
+                signed.signature = signed.header.sign(self.me, &self.signer)
+            }
             _ => {}
         }
         message
@@ -336,30 +380,45 @@ impl Liar {
         let other_half = to.is_multiple_of(2);
         let mut other = message.clone();
         match (lie, &mut other) {
-            (Lie::Equivocate, Message::Batch(batch, _)) if other_half && batch.header.gateway == self.me => {
+            (Lie::Equivocate, Message::Batch(batch, _))
+                if other_half && batch.header.gateway == self.me =>
+            {
                 reorder(batch);
             }
-            (Lie::Equivocate, Message::Proposal(proposal)) if other_half => proposal.value.dense.counter += 1,
-            (Lie::Equivocate, Message::Entry(entry, _)) if other_half && entry.signed.header.sequencer == self.me => {
+            (Lie::Equivocate, Message::Proposal(proposal)) if other_half => {
+                proposal.value.dense.counter += 1
+            }
+            (Lie::Equivocate, Message::Entry(entry, _))
+                if other_half && entry.signed.header.sequencer == self.me =>
+            {
                 entry.signed.header.dense.counter += 1;
             }
-            (Lie::Split, Message::Entry(entry, vote)) if entry.signed.header.sequencer == self.me => {
+            (Lie::Split, Message::Entry(entry, vote))
+                if entry.signed.header.sequencer == self.me =>
+            {
                 entry.signed.header.dense.counter += u32::from(to == 3 || to == 4);
                 *vote = None;
             }
             (Lie::Split, Message::Report(report)) => {
-                report.log = report.log.max(self.withheld.map(|vote| vote.point).unwrap_or_default());
+                report.log =
+                    report.log.max(self.withheld.map(|vote| vote.point).unwrap_or_default());
             }
-            (Lie::DoubleVote, Message::LogVote(vote)) if other_half => vote.point.entry = Digest([0xee; 32]),
+            (Lie::DoubleVote, Message::LogVote(vote)) if other_half => {
+                vote.point.entry = Digest([0xee; 32])
+            }
             (Lie::DoubleVote, Message::Vote(vote, _)) if other_half => {
                 vote.bits = Bitmap::from_fn(vote.bits.count(), |index| !vote.bits.get(index));
             }
-            (Lie::DoubleVote, Message::CutVote(vote)) if other_half => vote.value = Digest([0xee; 32]),
+            (Lie::DoubleVote, Message::CutVote(vote)) if other_half => {
+                vote.value = Digest([0xee; 32])
+            }
             (Lie::DoubleVote, Message::ViewChange(change, value)) if change.prepared.is_some() => {
                 *value = None;
                 change.prepared.take_if(|_| other_half);
             }
-            (Lie::WrongRoot, Message::HeaderSignature(signed)) => signed.header.state = Digest([0xee; 32]),
+            (Lie::WrongRoot, Message::HeaderSignature(signed)) => {
+                signed.header.state = Digest([0xee; 32])
+            }
             (Lie::Forge, Message::Certificate(certificate)) => {
                 let mut votes = certificate.votes.to_vec();
                 for part in votes.iter_mut().filter(|part| part.replica != self.me) {
@@ -383,18 +442,27 @@ impl Liar {
             (Lie::Early | Lie::Idle, Message::Report(report)) => {
                 (report.doubt, report.approvals, report.contested) = Default::default();
             }
-            (Lie::Hurry, message) => self.stamp_of(message)?.1.time_us = self.cut_us + MAX_DRIFT_US / 2 - 1_000,
+            (Lie::Hurry, message) => {
+                self.stamp_of(message)?.1.time_us = self.cut_us + MAX_DRIFT_US / 2 - 1_000
+            }
             _ => return None,
         }
         Some(other)
     }
 
     /// The stamp in a message, if the liar has made it.
-    fn stamp_of<'a>(&self, message: &'a mut Message) -> Option<(&'a mut Lamport, &'a mut DenseTime)> {
+    fn stamp_of<'a>(
+        &self,
+        message: &'a mut Message,
+    ) -> Option<(&'a mut Lamport, &'a mut DenseTime)> {
         let (by, lamport, dense) = match message {
             Message::Report(report) => (report.replica, &mut report.lamport, &mut report.dense),
-            Message::Proposal(proposal) => (proposal.replica, &mut proposal.value.lamport, &mut proposal.value.dense),
-            Message::Batch(batch, _) => (batch.header.gateway, &mut batch.header.lamport, &mut batch.header.dense),
+            Message::Proposal(proposal) => {
+                (proposal.replica, &mut proposal.value.lamport, &mut proposal.value.dense)
+            }
+            Message::Batch(batch, _) => {
+                (batch.header.gateway, &mut batch.header.lamport, &mut batch.header.dense)
+            }
             Message::Entry(entry, _) => {
                 let header = &mut entry.signed.header;
                 (header.sequencer, &mut header.lamport, &mut header.dense)
@@ -408,12 +476,20 @@ impl Liar {
     fn spoil(&self, lamport: &mut Lamport, dense: &mut DenseTime, now: u64, random: &mut Random) {
         const TEN_YEARS_US: u64 = 3_650 * 86_400_000_000;
         let edges = [now, now + MAX_DRIFT_US / 2, now + MAX_DRIFT_US, self.cut_us + 2_000];
-        let height =
-            if random.chance(500) { random.pick(&edges) } else { random.pick(&[0, now + TEN_YEARS_US, u64::MAX]) };
-        if random.chance(500) { lamport.0 = height } else { dense.time_us = height.min(MAX_TIME_US) }
+        let height = if random.chance(500) {
+            random.pick(&edges)
+        } else {
+            random.pick(&[0, now + TEN_YEARS_US, u64::MAX])
+        };
+        if random.chance(500) {
+            lamport.0 = height
+        } else {
+            dense.time_us = height.min(MAX_TIME_US)
+        }
     }
 
-    /// An honest record with the worst value that one of its fields can have, not signed yet; now and then none.
+    /// An honest record with the worst value that one of its fields can have, not signed yet; now
+    /// and then none.
     fn exaggerate(&self, message: &Message, now: u64, random: &mut Random) -> Option<Message> {
         const FAR: u64 = 1 << 40;
         let far_view = random.pick(&[View(20), View(2_000), View(u32::MAX - 1), View(u32::MAX)]);
@@ -425,7 +501,8 @@ impl Liar {
         match (&mut other, random.below(4)) {
             (Message::Report(report), 0) => report.doubt = true,
             (Message::Report(report), 1) => {
-                report.log = LogPoint { position: report.log.position + 5, entry: Digest([0xee; 32]) };
+                report.log =
+                    LogPoint { position: report.log.position + 5, entry: Digest([0xee; 32]) };
             }
             (Message::Report(report), 2) => report.epoch = Epoch(FAR),
             (Message::Report(report), _) => {
@@ -441,12 +518,22 @@ impl Liar {
             (Message::ViewChange(change, value), 0) => {
                 (change.epoch, change.prepared, *value) = (Epoch(FAR), None, None)
             }
-            (Message::ViewChange(change, value), 1) => (change.view, change.prepared, *value) = (far_view, None, None),
+            (Message::ViewChange(change, value), 1) => {
+                (change.view, change.prepared, *value) = (far_view, None, None)
+            }
             (Message::Applied(applied), 0) => applied.open_epoch = Epoch(FAR),
-            (Message::Applied(applied), 1 | 2) => applied.header.0[0] ^= random.below(255) as u8 + 1,
+            (Message::Applied(applied), 1 | 2) => {
+                applied.header.0[0] ^= random.below(255) as u8 + 1
+            }
             (Message::Vote(vote, advice), kind @ (0 | 1)) => {
-                let refusal = if kind == 0 { VoteRefusal::Clock } else { VoteRefusal::SeqPassed(Seq(u64::MAX)) };
-                *advice = Bounded::truncated((0..vote.bits.count()).map(|index| (index, refusal.clone())).collect());
+                let refusal = if kind == 0 {
+                    VoteRefusal::Clock
+                } else {
+                    VoteRefusal::SeqPassed(Seq(u64::MAX))
+                };
+                *advice = Bounded::truncated(
+                    (0..vote.bits.count()).map(|index| (index, refusal.clone())).collect(),
+                );
                 vote.bits = Bitmap::zeros(vote.bits.count());
             }
             (Message::HeaderSignature(signed), 0) => signed.header.epoch = Epoch(FAR),
@@ -458,7 +545,8 @@ impl Liar {
     }
 }
 
-/// A message with one to eight bytes set to 0x00 or 0xff, if it still decodes. Over a run that reaches every field of every kind.
+/// A message with one to eight bytes set to 0x00 or 0xff, if it still decodes. Over a run that
+/// reaches every field of every kind.
 fn garble(message: &Message, random: &mut Random) -> Option<Message> {
     // Lists are long, and most fields stand before or after them.
     const ENDS: usize = 200;

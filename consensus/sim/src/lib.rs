@@ -1,19 +1,23 @@
-//! Seeded simulator of whole networks: the same core and ledger as in the node, on a simulated network and simulated disks.
+//! Seeded simulator of whole networks: the same core and ledger as in the node, on a simulated
+//! network and simulated disks.
 //!
-//! One thread, one event queue, one seed that draws everything: the shape of the network, which faults this run uses at
-//! all ([`faults`]), delays, loss, repetition, overtaking, partitions, crashes with loss of unsynced writes, slow
-//! replicas, clock offsets, sync times, lost stores and new keys, what owners pay ([`clients`]), and what callers of objects do ([`callers`]).
-//! Signatures are a stand-in ([`keys`]); everything else is the real thing: every message passes the real gate, every
-//! write and every read goes through the one rule of the driver (writes, then sync, then messages), every restart
-//! recovers from the store alone.
+//! One thread, one event queue, one seed that draws everything: the shape of the network, which
+//! faults this run uses at all ([`faults`]), delays, loss, repetition, overtaking, partitions,
+//! crashes with loss of unsynced writes, slow replicas, clock offsets, sync times, lost stores and
+//! new keys, what owners pay ([`clients`]), and what callers of objects do ([`callers`]).
+//! Signatures are a stand-in ([`keys`]); everything else is the real thing: every message passes
+//! the real gate, every write and every read goes through the one rule of the driver (writes, then
+//! sync, then messages), every restart recovers from the store alone.
 //!
-//! Invariants ([`watch`]) are checked at every record, message, cut and header that *leaves* a replica. Then faults end, all replicas are up,
-//! and everything must come to its end ([`world::World::run`]).
+//! Invariants ([`watch`]) are checked at every record, message, cut and header that *leaves* a
+//! replica. Then faults end, all replicas are up, and everything must come to its end
+//! ([`world::World::run`]).
 //!
-//! With [`Options::small`], a seed also draws limits that a run can fill, and opponents without a script: members ([`improviser`]), owners
-//! ([`clients`]) and a whole shard ([`rogue`]).
+//! With [`Options::small`], a seed also draws limits that a run can fill, and opponents without a
+//! script: members ([`improviser`]), owners ([`clients`]) and a whole shard ([`rogue`]).
 //!
-//! With [`Options::routed`], districts have three shards, so that credits pass through other shards, which may be dead or slow.
+//! With [`Options::routed`], districts have three shards, so that credits pass through other
+//! shards, which may be dead or slow.
 //!
 //! | module | searches for |
 //! | --- | --- |
@@ -25,7 +29,8 @@
 //! | [`twins`] | forks without evidence, with keys that run twice |
 //! | [`hierarchy`] | global cuts that are missing or false while replicas are dead, late or lie; only headers are simulated |
 //!
-//! [`lab`] is a network under manual control, for tests. `examples/one_payment.rs` prints one payment, message by message.
+//! [`lab`] is a network under manual control, for tests. `examples/one_payment.rs` prints one
+//! payment, message by message.
 //!
 //! Equal seeds give equal runs: the digest of all effects says so.
 

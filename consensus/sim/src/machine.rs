@@ -1,4 +1,5 @@
-//! What the node does around the core when committees change. [`crate::world`] and [`crate::lab`] share it.
+//! What the node does around the core when committees change. [`crate::world`] and [`crate::lab`]
+//! share it.
 
 use crate::keys::{self, StandIn, StandInChecker};
 use crate::shape::Shape;
@@ -34,8 +35,8 @@ impl Machine {
         Machine { seat, keys, next_keys: None, gate }
     }
 
-    /// The same once more. What one of the two learns, the other does not. A clone of a gate would share its memory of certificates, so the
-    /// copy gets a new gate, which remembers none.
+    /// The same once more. What one of the two learns, the other does not. A clone of a gate would
+    /// share its memory of certificates, so the copy gets a new gate, which remembers none.
     #[must_use]
     pub fn copy(&self, shape: &Shape) -> Machine {
         let Machine { gate, .. } = Machine::new(shape, self.seat, self.keys);
@@ -57,19 +58,23 @@ impl Machine {
         roster.restore(store);
         self.gate = self.gate.clone().sharing(roster);
         let genesis = shape.network.committee(self.seat.shard).unwrap();
-        if self.next_keys.is_some() && self.is_rotated(stored::succession(store, genesis).newest()) {
+        if self.next_keys.is_some() && self.is_rotated(stored::succession(store, genesis).newest())
+        {
             self.keys = self.next_keys.take().unwrap();
         }
         let config = Config { node: self.seat, network: shape.network.clone(), params };
         let ledger = ShardLedger::open(self.seat.shard, store)?;
-        let replica = Replica::recover(config, Box::new(StandIn::new(self.keys)), ledger, store, now);
+        let replica =
+            Replica::recover(config, Box::new(StandIn::new(self.keys)), ledger, store, now);
         Ok(replica.expect("the network has this seat"))
     }
 
     /// Whether a committee has its next keys: it has to start again then.
     #[must_use]
     pub fn is_rotated(&self, committee: &Committee) -> bool {
-        self.next_keys.is_some_and(|next| committee.seats(self.seat.replica, &keys::replica_keys(next).ed25519))
+        self.next_keys.is_some_and(|next| {
+            committee.seats(self.seat.replica, &keys::replica_keys(next).ed25519)
+        })
     }
 
     /// The change that gives its seat to other keys.
@@ -82,7 +87,10 @@ impl Machine {
     /// The gate learns of a hand-over that the core has stored.
     pub fn hear(&self, event: &Event) {
         if let Event::HandOver(hand_over) = event {
-            self.gate.roster().take(hand_over, &StandInChecker).expect("the core stores what the gate has checked");
+            self.gate
+                .roster()
+                .take(hand_over, &StandInChecker)
+                .expect("the core stores what the gate has checked");
         }
     }
 
@@ -93,9 +101,15 @@ impl Machine {
     }
 }
 
-/// A replica's answer to a follower. A node sends a whole cut in its stream of cuts, and the simulator sends it when the core asks for it.
+/// A replica's answer to a follower. A node sends a whole cut in its stream of cuts, and the
+/// simulator sends it when the core asks for it.
 #[must_use]
-pub fn answer_follower(store: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -> Vec<Message> {
+pub fn answer_follower(
+    store: &dyn Reader,
+    here: ShardAddress,
+    now_us: u64,
+    ask: &Ask,
+) -> Vec<Message> {
     match ask {
         Ask::Cut(epoch) => follow::cut(store, here, *epoch, 0).into_iter().flatten().collect(),
         _ => follow::answer(store, here, now_us, ask),

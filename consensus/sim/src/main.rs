@@ -19,22 +19,33 @@ use std::time::Instant;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-const USAGE: &str = "smt-sim: seeded simulation of whole networks, with faults, invariants and a demand for progress
+const USAGE: &str = "smt-sim: seeded simulation of whole networks, with faults, invariants and a \
+                     demand for progress
 
-  smt-sim [--seeds A..B] [--seconds N] [--threads N]   run seeds A to B (B not included; default 0..200)
-  smt-sim --seed N [--seconds N] [--trace]             run one seed; --trace prints the end of its event log
-  smt-sim --hierarchy [H]                              cuts of 3^H shards with dead, lying and late replicas, round by round (default 3)
-  --shards N        1, 3, 9 or 27 shards of three replicas; otherwise each seed draws three to nine replicas
+  smt-sim [--seeds A..B] [--seconds N] [--threads N]   run seeds A to B (B not included; default \
+                     0..200)
+  smt-sim --seed N [--seconds N] [--trace]             run one seed; --trace prints the end of its \
+                     event log
+  smt-sim --hierarchy [H]                              cuts of 3^H shards with dead, lying and \
+                     late replicas, round by round (default 3)
+  --shards N        1, 3, 9 or 27 shards of three replicas; otherwise each seed draws three to \
+                     nine replicas
   --liars N         a committee of nine with N Byzantine replicas, in each of these forms
-  --small           each seed draws small limits, committees of three, four or nine, and opponents without a script
-  --restart         a new genesis continues the network from a random moment, with lost stores or more shards
-  --routed          districts of three shards, so that credits take two hops among 9 shards (the default) and three among 27
+  --small           each seed draws small limits, committees of three, four or nine, and opponents \
+                     without a script
+  --restart         a new genesis continues the network from a random moment, with lost stores or \
+                     more shards
+  --routed          districts of three shards, so that credits take two hops among 9 shards (the \
+                     default) and three among 27
   --seats           every seed replaces seats; with --no-seats none does, and otherwise a third
-  --lying-sequencer a committee of nine whose first sequencer signs two entries at each position, while another member withholds
+  --lying-sequencer a committee of nine whose first sequencer signs two entries at each position, \
+                     while another member withholds
   --planted NAME    with a known bug (not in a release build); succeeds if a seed catches it
 
-Vacuous seeds (no fault injected, or fewer than 500 payments certified in 30 s; with --small, 30) do not count and are replaced by further ones.
-A failure prints the seed, the invariant, what was seen, and the command that runs it again. Exit code 1 on failure.";
+Vacuous seeds (no fault injected, or fewer than 500 payments certified in 30 s; with --small, 30) \
+                     do not count and are replaced by further ones.
+A failure prints the seed, the invariant, what was seen, and the command that runs it again. Exit \
+                     code 1 on failure.";
 
 struct Arguments {
     first: u64,
@@ -47,8 +58,14 @@ struct Arguments {
 
 fn arguments() -> Result<Option<Arguments>, String> {
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
-    let mut found =
-        Arguments { first: 0, wanted: 200, single: false, options: Options::default(), threads, planted: None };
+    let mut found = Arguments {
+        first: 0,
+        wanted: 200,
+        single: false,
+        options: Options::default(),
+        threads,
+        planted: None,
+    };
     let mut rest = std::env::args().skip(1);
     while let Some(flag) = rest.next() {
         if flag == "--help" || flag == "-h" {
@@ -58,7 +75,8 @@ fn arguments() -> Result<Option<Arguments>, String> {
             continue;
         }
         let value = rest.next().ok_or_else(|| format!("{flag} needs a value"))?;
-        let number = || value.parse::<u64>().map_err(|_| format!("{flag}: {value} is not a number"));
+        let number =
+            || value.parse::<u64>().map_err(|_| format!("{flag}: {value} is not a number"));
         match flag.as_str() {
             "--seed" => (found.first, found.wanted, found.single) = (number()?, 1, true),
             "--seconds" => found.options.seconds = number()?.clamp(1, 3600),
@@ -73,7 +91,8 @@ fn arguments() -> Result<Option<Arguments>, String> {
                 let (a, b) = value.split_once("..").ok_or("--seeds takes A..B")?;
                 let a: u64 = a.parse().map_err(|_| "--seeds takes A..B")?;
                 let b: u64 = b.parse().map_err(|_| "--seeds takes A..B")?;
-                (found.first, found.wanted) = (a, b.checked_sub(a).ok_or("--seeds A..B needs A ≤ B")?);
+                (found.first, found.wanted) =
+                    (a, b.checked_sub(a).ok_or("--seeds A..B needs A ≤ B")?);
             }
             _ => return Err(format!("unknown argument {flag}; see --help")),
         }
@@ -121,19 +140,36 @@ fn main() -> ExitCode {
     }
     let started = Instant::now();
     let step = (arguments.wanted / 20).max(1);
-    let totals =
-        sweep(arguments.first, arguments.wanted, arguments.options, arguments.threads, 5, |outcome, totals| {
+    let totals = sweep(
+        arguments.first,
+        arguments.wanted,
+        arguments.options,
+        arguments.threads,
+        5,
+        |outcome, totals| {
             if let Verdict::Failed(name, what) = &outcome.verdict {
-                eprintln!("seed {} FAILED after {:.3} s: {name}: {what}", outcome.seed, outcome.seconds);
+                eprintln!(
+                    "seed {} FAILED after {:.3} s: {name}: {what}",
+                    outcome.seed, outcome.seconds
+                );
                 eprintln!("  again: {}", arguments.options.command(outcome.seed));
             }
             let done = totals.passed + totals.failed.len() as u64;
             if done.is_multiple_of(step) {
-                eprintln!("{done} of {} seeds, {:.0} s", arguments.wanted, started.elapsed().as_secs_f64());
+                eprintln!(
+                    "{done} of {} seeds, {:.0} s",
+                    arguments.wanted,
+                    started.elapsed().as_secs_f64()
+                );
             }
-        });
+        },
+    );
     summary(&totals, started);
-    if totals.failed.is_empty() && totals.passed >= arguments.wanted { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if totals.failed.is_empty() && totals.passed >= arguments.wanted {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    }
 }
 
 fn single(arguments: &Arguments) -> ExitCode {
@@ -171,9 +207,13 @@ fn summary(totals: &Totals, started: Instant) {
         totals.standstill.1
     );
     println!("seeds by the size of their committees: {:?}", totals.committees);
-    println!("recovered within {} s after the end of faults (seed {})", totals.recovery.0, totals.recovery.1);
     println!(
-        "{} payments certified, {} credited in another shard, {} contested slots voided, {} cuts, {} steps",
+        "recovered within {} s after the end of faults (seed {})",
+        totals.recovery.0, totals.recovery.1
+    );
+    println!(
+        "{} payments certified, {} credited in another shard, {} contested slots voided, {} cuts, \
+         {} steps",
         totals.certified, totals.credited, totals.voided, totals.cuts, totals.steps
     );
     println!("{} times a shard has passed a credit on", totals.relayed);
@@ -183,7 +223,10 @@ fn summary(totals: &Totals, started: Instant) {
         "{} payments and messages have reached objects, {} have found a shard full",
         totals.delivered, totals.overflowed
     );
-    println!("{} seats replaced, {} shards have changed their rules", totals.changes.0, totals.changes.1);
+    println!(
+        "{} seats replaced, {} shards have changed their rules",
+        totals.changes.0, totals.changes.1
+    );
     for (kind, count) in &totals.faults {
         println!("  {count:>10} {kind}");
     }
@@ -206,7 +249,10 @@ fn planted(name: &str, arguments: &Arguments) -> ExitCode {
             for line in &outcome.log {
                 println!("{line}");
             }
-            println!("{name} is caught by seed {seed} after {:.3} s: {invariant}: {what}", outcome.seconds);
+            println!(
+                "{name} is caught by seed {seed} after {:.3} s: {invariant}: {what}",
+                outcome.seconds
+            );
             return ExitCode::SUCCESS;
         }
     }

@@ -1,5 +1,5 @@
-//! Commands other than running seeds: the searches, and the tables of the hierarchy. A search prints what it has covered and how to replay a
-//! failure.
+//! Commands other than running seeds: the searches, and the tables of the hierarchy. A search
+//! prints what it has covered and how to replay a failure.
 
 use smt_sim::closing::{SCENES, Scene};
 use smt_sim::describe::brief;
@@ -12,28 +12,38 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 pub(crate) const USAGE: &str = "
-  smt-sim twins     forks by replicas whose key runs twice: all 8^7 partition schedules of a triad with one twin, 2^21 random
+  smt-sim twins     forks by replicas whose key runs twice: all 8^7 partition schedules of a triad \
+                                with one twin, 2^21 random
                     ones of nine with two twins, 2^18 of nine with five
-  smt-sim twins one-way [SCHEDULE]       the triad again, with loss in one direction: how many forks leave no evidence
-  smt-sim twins SIZE TWINS SCHEDULE      plays one schedule, as a failure prints it (numbers with dots)
-  smt-sim slots     contested slots of three replicas under every schedule of the two spaces, for one slot and for two; then 1,000
+  smt-sim twins one-way [SCHEDULE]       the triad again, with loss in one direction: how many \
+                                forks leave no evidence
+  smt-sim twins SIZE TWINS SCHEDULE      plays one schedule, as a failure prints it (numbers with \
+                                dots)
+  smt-sim slots     contested slots of three replicas under every schedule of the two spaces, for \
+                                one slot and for two; then 1,000
                     random schedules of nine
   smt-sim slots short                    two rounds instead of three, and 100 schedules of nine
   smt-sim slots SEED                     plays one random schedule of nine
-  smt-sim closing [N]                    changes of seats and rules under every schedule with one trouble, and every N-th with two
+  smt-sim closing [N]                    changes of seats and rules under every schedule with one \
+                                trouble, and every N-th with two
                     (default 1009; in larger networks every 10 N-th)
   smt-sim closing SCENE [HOP:TROUBLE]... plays one schedule, as a failure prints it
-  smt-sim order     the ordered log under every schedule within larger bounds than the tests have: three replicas, and four of which one lies
+  smt-sim order     the ordered log under every schedule within larger bounds than the tests have: \
+                                three replicas, and four of which one lies
   smt-sim order ENTRIES CUTS REPORTS [LIAR]
-                    within these bounds (REPORTS: of a replica, for one cut); with LIAR, replica 0 to 3 of four lies. 0 is the sequencer
-  smt-sim scale H   the traffic of the hierarchy for up to 3^H shards, healthy and with dead and lying parts, beside its formula
-  smt-sim survivors [A..B]               seeds in which replicas never come back, and the others must go on (default 0..20000)
+                    within these bounds (REPORTS: of a replica, for one cut); with LIAR, replica 0 \
+                                to 3 of four lies. 0 is the sequencer
+  smt-sim scale H   the traffic of the hierarchy for up to 3^H shards, healthy and with dead and \
+                                lying parts, beside its formula
+  smt-sim survivors [A..B]               seeds in which replicas never come back, and the others \
+                                must go on (default 0..20000)
   smt-sim survivors SEED                 one of them";
 
 /// Random schedules of nine replicas with two twins.
 const MANY: u64 = 1 << 21;
 
-/// Searches of the ordered log: three replicas, then four of which the sequencer or its successor lies.
+/// Searches of the ordered log: three replicas, then four of which the sequencer or its successor
+/// lies.
 const ORDER: [Bounds; 5] = [
     Bounds::new(None, 2, 2, 1),
     Bounds::new(None, 2, 1, 2),
@@ -57,7 +67,9 @@ pub(crate) fn other(arguments: &[String]) -> Option<Result<ExitCode, String>> {
         ["slots", "short"] => Some(Ok(all_slots(2, 100))),
         ["slots", seed] => Some(one_slots(seed)),
         ["closing"] => Some(Ok(all_closings(1_009))),
-        ["closing", stride] if Scene::named(stride).is_none() => Some(number(stride).map(all_closings)),
+        ["closing", stride] if Scene::named(stride).is_none() => {
+            Some(number(stride).map(all_closings))
+        }
         ["closing", scene, schedule @ ..] => Some(one_closing(scene, schedule)),
         ["order"] => Some(Ok(all_order(&ORDER))),
         ["order", "--help"] => {
@@ -77,8 +89,14 @@ fn all_survivors(seeds: &str) -> Result<ExitCode, String> {
         None => (number(seeds)?, number(seeds)? + 1),
     };
     let started = Instant::now();
-    let failed = survivors::sweep(first..end, |seed, what| println!("FAILED: smt-sim survivors {seed}: {what}"));
-    println!("{failed} of {} seeds failed, {:.0} s", end.saturating_sub(first), started.elapsed().as_secs_f64());
+    let failed = survivors::sweep(first..end, |seed, what| {
+        println!("FAILED: smt-sim survivors {seed}: {what}")
+    });
+    println!(
+        "{failed} of {} seeds failed, {:.0} s",
+        end.saturating_sub(first),
+        started.elapsed().as_secs_f64()
+    );
     Ok(if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -101,7 +119,8 @@ fn dotted(schedule: &[u32]) -> String {
 fn tell_twins(size: usize, twins: usize, found: &twins::Found, started: Instant) -> bool {
     let seconds = started.elapsed().as_secs_f64();
     println!(
-        "{size} replicas, {twins} of them twice: {} schedules ({} rounds played, {seconds:.0} s), {} decide, {} fork",
+        "{size} replicas, {twins} of them twice: {} schedules ({} rounds played, {seconds:.0} s), \
+         {} decide, {} fork",
         found.schedules, found.rounds, found.decided, found.forks
     );
     for (named, forks) in &found.named {
@@ -119,7 +138,11 @@ fn all_twins() -> ExitCode {
     let net = Net::new(3, 1);
     for first in 0..8 {
         found.add(twins::every(&net, 7, &[first]));
-        eprintln!("{} of 2097152 schedules, {:.0} s", found.schedules, started.elapsed().as_secs_f64());
+        eprintln!(
+            "{} of 2097152 schedules, {:.0} s",
+            found.schedules,
+            started.elapsed().as_secs_f64()
+        );
     }
     let mut good = tell_twins(3, 1, &found, started) && found.forks > 0;
     for (twins, wanted) in [(2, MANY), (5, MANY >> 3)] {
@@ -128,16 +151,22 @@ fn all_twins() -> ExitCode {
         let mut found = twins::Found::default();
         for part in 0..16 {
             found.add(twins::some(&net, 7, wanted / 16, 8, part));
-            eprintln!("{} of {wanted} schedules, {:.0} s", found.schedules, started.elapsed().as_secs_f64());
+            eprintln!(
+                "{} of {wanted} schedules, {:.0} s",
+                found.schedules,
+                started.elapsed().as_secs_f64()
+            );
         }
-        // Two twins are within what a committee of nine bears; five are not, though chance hardly ever draws a fork.
+        // Two twins are within what a committee of nine bears; five are not, though chance hardly
+        // ever draws a fork.
         good &= tell_twins(9, twins, &found, started) && (found.forks == 0 || twins > 2);
     }
     if good { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// Partitions cut both ways: whoever helps a node to decide hears of it, decides too, and signs the header. With loss in one direction that
-/// need not be, and the evidence does not name everybody (`docs/internals/protocol.md`, 7).
+/// Partitions cut both ways: whoever helps a node to decide hears of it, decides too, and signs the
+/// header. With loss in one direction that need not be, and the evidence does not name everybody
+/// (`docs/internals/protocol.md`, 7).
 fn one_way() -> ExitCode {
     let started = Instant::now();
     let mut net = Net::new(3, 1);
@@ -151,7 +180,8 @@ fn one_way() -> ExitCode {
 
 fn one_twins(size: &str, twins: &str, schedule: &str, one_way: bool) -> Result<ExitCode, String> {
     let (size, twins) = (number(size)?.clamp(3, 9) as usize, number(twins)? as usize);
-    let schedule: Result<Vec<u32>, String> = schedule.split('.').map(|part| Ok(number(part)? as u32)).collect();
+    let schedule: Result<Vec<u32>, String> =
+        schedule.split('.').map(|part| Ok(number(part)? as u32)).collect();
     let mut net = Net::new(size, twins.min(size));
     net.one_way = one_way;
     for line in twins::replay(&net, &schedule?) {
@@ -162,7 +192,8 @@ fn one_twins(size: &str, twins: &str, schedule: &str, one_way: bool) -> Result<E
 
 fn tell_slots(what: &str, found: &slots::Found, started: Instant) -> bool {
     println!(
-        "{what}: {} schedules ({} rounds played, {} different states, {:.0} s); a payment kept the slot in {}, void in {}",
+        "{what}: {} schedules ({} rounds played, {} different states, {:.0} s); a payment kept \
+         the slot in {}, void in {}",
         found.schedules,
         found.rounds,
         found.states,
@@ -186,10 +217,15 @@ fn all_slots(length: usize, runs: u64) -> ExitCode {
             let found = slots::every(&start, space, length, |first, found| {
                 if first % 8 == 7 {
                     let seconds = started.elapsed().as_secs_f64();
-                    eprintln!("{} of {all} first rounds, {} states, {seconds:.0} s", first + 1, found.states);
+                    eprintln!(
+                        "{} of {all} first rounds, {} states, {seconds:.0} s",
+                        first + 1,
+                        found.states
+                    );
                 }
             });
-            good &= tell_slots(&format!("{slots} slots, {length} rounds, {space:?}"), &found, started);
+            good &=
+                tell_slots(&format!("{slots} slots, {length} rounds, {space:?}"), &found, started);
             for (schedule, _) in &found.failed {
                 let rounds = slots::rounds(space);
                 schedule.iter().for_each(|number| println!("    {}", rounds[*number]));
@@ -215,9 +251,12 @@ fn one_slots(seed: &str) -> Result<ExitCode, String> {
 
 fn all_closings(stride: u64) -> ExitCode {
     let mut good = true;
-    for (troubles, scene) in [1, 2].into_iter().flat_map(|troubles| SCENES.map(|scene| (troubles, scene))) {
+    for (troubles, scene) in
+        [1, 2].into_iter().flat_map(|troubles| SCENES.map(|scene| (troubles, scene)))
+    {
         let started = Instant::now();
-        let stride = if troubles == 1 { 1 } else { stride.max(1) * if scene.is_large() { 10 } else { 1 } };
+        let stride =
+            if troubles == 1 { 1 } else { stride.max(1) * if scene.is_large() { 10 } else { 1 } };
         let mut turns = (0..stride).cycle();
         let found = scene.search(troubles, |_| turns.next() == Some(0));
         println!(
@@ -236,9 +275,11 @@ fn all_closings(stride: u64) -> ExitCode {
 }
 
 fn one_closing(scene: &str, schedule: &[&str]) -> Result<ExitCode, String> {
-    let scene = Scene::named(scene).ok_or_else(|| format!("the scenes are {:?}", SCENES.map(|scene| scene.name)))?;
+    let scene = Scene::named(scene)
+        .ok_or_else(|| format!("the scenes are {:?}", SCENES.map(|scene| scene.name)))?;
     let trouble = |text: &&str| {
-        let (hop, trouble) = text.split_once(':').ok_or_else(|| format!("{text} is not HOP:TROUBLE"))?;
+        let (hop, trouble) =
+            text.split_once(':').ok_or_else(|| format!("{text} is not HOP:TROUBLE"))?;
         Ok((number(hop)? as usize, number(trouble)? as usize))
     };
     let schedule: Vec<_> = schedule.iter().map(trouble).collect::<Result<_, String>>()?;
@@ -257,7 +298,12 @@ fn all_order(all: &[Bounds]) -> ExitCode {
     for bounds in all {
         let started = Instant::now();
         let found = search(*bounds, |found| {
-            eprintln!("{} steps, {} states, {:.0} s", found.depth, found.states, started.elapsed().as_secs_f64());
+            eprintln!(
+                "{} steps, {} states, {:.0} s",
+                found.depth,
+                found.states,
+                started.elapsed().as_secs_f64()
+            );
         });
         let whole = if found.is_whole { "all" } else { "NOT ALL" };
         println!(

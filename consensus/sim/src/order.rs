@@ -1,16 +1,21 @@
-//! The ordered log under every short schedule: bounded model checking of the real code ([`smt_consensus::order`]).
+//! The ordered log under every short schedule: bounded model checking of the real code
+//! ([`smt_consensus::order`]).
 //!
-//! Three honest replicas run that code. **The network** is everything they have ever signed. A step uses any of it, at any time, any number of
-//! times or never: that is loss, delay, repetition and overtaking in one. A crash is a replica that takes no more steps. A restart leaves
-//! what was synced. Time is not in it: a replica may suspect whenever the rules allow it.
+//! Three honest replicas run that code. **The network** is everything they have ever signed. A step
+//! uses any of it, at any time, any number of times or never: that is loss, delay, repetition and
+//! overtaking in one. A crash is a replica that takes no more steps. A restart leaves what was
+//! synced. Time is not in it: a replica may suspect whenever the rules allow it.
 //!
 //! With four replicas one lies. It runs no code: whatever it could have signed counts as signed.
 //!
 //! **Simplified**, so that there are fewer states:
-//! - A cut is decided in one step, by any quorum of reports signed so far. Its votes have a search of their own ([`crate::twins`]).
-//! - The replica whose vote makes an entry final learns it at once, which is the earliest time for an answer. Others learn it from cuts.
+//! - A cut is decided in one step, by any quorum of reports signed so far. Its votes have a search
+//!   of their own ([`crate::twins`]).
+//! - The replica whose vote makes an entry final learns it at once, which is the earliest time for
+//!   an answer. Others learn it from cuts.
 //!
-//! After some of the states each quorum must go on alone: with nothing but what it holds it must make a new entry final.
+//! After some of the states each quorum must go on alone: with nothing but what it holds it must
+//! make a new entry final.
 
 use crate::shape::shape;
 use smt_consensus::order::failover::next_cut;
@@ -30,7 +35,8 @@ const HONEST: usize = 3;
 /// Bounds of a search.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
-    /// The liar's place in a committee of four; of three, nobody lies. Replica 0 is the first sequencer.
+    /// The liar's place in a committee of four; of three, nobody lies. Replica 0 is the first
+    /// sequencer.
     pub liar: Option<u8>,
     /// Entries in a log.
     pub positions: u64,
@@ -113,7 +119,8 @@ struct State {
     owed: LogPoint,
 }
 
-/// A stand-in for digests that spells out the log: one byte for each entry, from the first on. It names term, sequencer and kind.
+/// A stand-in for digests that spells out the log: one byte for each entry, from the first on. It
+/// names term, sequencer and kind.
 fn after(end: LogPoint, cut: &LogHead, kind: u8) -> LogPoint {
     let mut entry = end.entry;
     entry.0[end.position as usize] = 1 + kind + 4 * (cut.sequencer.0 + 4 * cut.term.0 as u8);
@@ -149,10 +156,12 @@ impl State {
     /// Nothing that was final anywhere may differ or be missing.
     fn check_final(&mut self, log: LogPoint) -> Result<(), &'static str> {
         let (_, cut) = self.newest();
-        if ![self.answered, cut.end].iter().all(|other| covers(log, *other) || covers(*other, log)) {
+        if ![self.answered, cut.end].iter().all(|other| covers(log, *other) || covers(*other, log))
+        {
             return Err("two entries at one position");
         }
-        if log.position > cut.end.position && link(first(log, cut.end.position + 1)).term < cut.term {
+        if log.position > cut.end.position && link(first(log, cut.end.position + 1)).term < cut.term
+        {
             return Err("a final entry is lost with its sequencer");
         }
         self.answered = self.answered.max(log);
@@ -165,7 +174,8 @@ impl State {
         self.cuts.retain(|epoch, _| *epoch > oldest || *epoch == newest);
         let term = self.logs.iter().map(|log| log.cut().term).min();
         let end = self.logs.iter().map(|log| log.cut().end.position).min();
-        self.votes.retain(|(_, point), _| Some(link(*point).term) >= term && Some(point.position) > end);
+        self.votes
+            .retain(|(_, point), _| Some(link(*point).term) >= term && Some(point.position) > end);
     }
 }
 
@@ -175,7 +185,8 @@ struct Net<'a> {
     bounds: Bounds,
     /// Honest replicas that are connected.
     up: &'a [usize],
-    /// Everything ever signed can be had, and the liar talks. Otherwise there is only what these replicas hold.
+    /// Everything ever signed can be had, and the liar talks. Otherwise there is only what these
+    /// replicas hold.
     is_open: bool,
 }
 
@@ -201,17 +212,26 @@ impl Net<'_> {
     /// Entries of its term that `i` may get.
     fn entries(&self, s: &State, i: usize) -> Vec<LogPoint> {
         let cut = s.logs[i].cut();
-        let voted = s.votes.keys().filter(|(_, point)| link(*point).term == cut.term && covers(*point, cut.end));
-        let ends: Vec<LogPoint> = std::iter::once(cut.end).chain(voted.map(|(_, point)| *point)).collect();
-        let has = |j: &usize, point| s.logs[*j].missing(point).is_none() || covers(s.logs[*j].cut().end, point);
+        let voted = s
+            .votes
+            .keys()
+            .filter(|(_, point)| link(*point).term == cut.term && covers(*point, cut.end));
+        let ends: Vec<LogPoint> =
+            std::iter::once(cut.end).chain(voted.map(|(_, point)| *point)).collect();
+        let has = |j: &usize, point| {
+            s.logs[*j].missing(point).is_none() || covers(s.logs[*j].cut().end, point)
+        };
         let mut entries: Vec<LogPoint> = ends
             .iter()
-            .flat_map(|end| (cut.end.position + 1..=end.position).map(|position| first(*end, position)))
+            .flat_map(|end| {
+                (cut.end.position + 1..=end.position).map(|position| first(*end, position))
+            })
             .filter(|point| self.is_open || self.up.iter().any(|j| has(j, *point)))
             .collect();
         if self.is_open && self.bounds.liar == Some(cut.sequencer.0) {
             for end in ends.iter().filter(|end| end.position < self.bounds.positions) {
-                // The second kind only once somebody has the first: which is which makes no difference.
+                // The second kind only once somebody has the first: which is which makes no
+                // difference.
                 let both = [0, 1].map(|kind| after(*end, cut, kind));
                 let is_known = self.up.iter().any(|j| has(j, both[0]));
                 entries.extend(both.iter().take(1 + usize::from(is_known)));
@@ -231,12 +251,15 @@ impl Net<'_> {
             if s.epochs[i] < newest {
                 steps.push((i, Act::Execute));
             }
-            let entries = self.entries(s, i).into_iter().filter(|point| log.missing(*point).is_some());
+            let entries =
+                self.entries(s, i).into_iter().filter(|point| log.missing(*point).is_some());
             steps.extend(entries.map(|point| (i, Act::Entry(point))));
-            // Votes of other terms must not count. Of this term, prepare votes matter once there are q.
+            // Votes of other terms must not count. Of this term, prepare votes matter once there
+            // are q.
             let fixed = log.fixed().map_or(0, |proof| proof.point.position);
             let votes = s.votes.iter().filter(|((phase, point), bits)| {
-                let is_new = *phase == Phase::Prepare && point.position > fixed && self.is_quorum(**bits);
+                let is_new =
+                    *phase == Phase::Prepare && point.position > fixed && self.is_quorum(**bits);
                 is_new || link(*point).term != log.cut().term
             });
             steps.extend(votes.map(|((phase, point), _)| (i, Act::Votes(*phase, *point))));
@@ -249,11 +272,16 @@ impl Net<'_> {
         }
         for i in self.up.iter().copied() {
             // One new entry is enough to see progress.
-            let may_sign = |end: LogPoint| end.position < self.bounds.positions && (self.is_open || !is_new(end));
+            let may_sign = |end: LogPoint| {
+                end.position < self.bounds.positions && (self.is_open || !is_new(end))
+            };
             if s.logs[i].next_entry().is_some_and(may_sign) {
                 steps.push((i, Act::Sign));
             }
-            if s.epochs[i] == newest && newest < self.bounds.epochs && s.reports[i].len() < self.bounds.reports {
+            if s.epochs[i] == newest
+                && newest < self.bounds.epochs
+                && s.reports[i].len() < self.bounds.reports
+            {
                 let is_gone = !self.up.iter().any(|j| self.place(*j) == cut.sequencer);
                 let suspects: &[bool] = if self.is_open { &[false, true] } else { &[is_gone] };
                 steps.extend(suspects.iter().map(|doubt| (i, Act::Report(*doubt))));
@@ -273,7 +301,11 @@ impl Net<'_> {
             reports[usize::from(self.place(*i).0)].clone_from(&s.reports[*i]);
         }
         if let Some(liar) = self.bounds.liar.filter(|_| self.is_open) {
-            let prepared = s.votes.keys().filter(|(phase, _)| *phase == Phase::Prepare).map(|(_, point)| *point);
+            let prepared = s
+                .votes
+                .keys()
+                .filter(|(phase, _)| *phase == Phase::Prepare)
+                .map(|(_, point)| *point);
             let logs = prepared.chain([cut.end]);
             reports[usize::from(liar)] =
                 logs.flat_map(|log| [false, true].map(|doubt| LogReport { log, doubt })).collect();
@@ -308,7 +340,9 @@ impl Net<'_> {
                 }
             }
             Act::Votes(phase, point) => self.votes(s, i, phase, point),
-            Act::Proof(j) => s.logs[j].fixed().cloned().into_iter().for_each(|proof| s.log(i).prove(proof)),
+            Act::Proof(j) => {
+                s.logs[j].fixed().cloned().into_iter().for_each(|proof| s.log(i).prove(proof))
+            }
             Act::Report(suspects) => {
                 let (newest, _) = s.newest();
                 if !(0..HONEST).any(|j| s.epochs[j] == newest && !s.reports[j].is_empty()) {
@@ -345,8 +379,9 @@ impl Net<'_> {
         self.voters(bits).count() >= self.committee.quorum()
     }
 
-    /// `i` gets all votes for an entry. A quorum comes as a whole: a liar may have sent `i` another vote for the position. It is kept without
-    /// its voters, since states that differ in them alone are one.
+    /// `i` gets all votes for an entry. A quorum comes as a whole: a liar may have sent `i` another
+    /// vote for the position. It is kept without its voters, since states that differ in them alone
+    /// are one.
     fn votes(&self, s: &mut State, i: usize, phase: Phase, point: LogPoint) {
         let bits = s.votes.get(&(phase, point)).copied().unwrap_or(0);
         if self.is_quorum(bits) {
@@ -364,7 +399,8 @@ impl Net<'_> {
                 return Err("a vote between a suspecting report and its cut");
             }
             let slot = |other: LogPoint| (link(other).term, other.position);
-            let mut own = s.votes.iter().filter(|(_, bits)| **bits >> i & 1 == 1).map(|(key, _)| *key);
+            let mut own =
+                s.votes.iter().filter(|(_, bits)| **bits >> i & 1 == 1).map(|(key, _)| *key);
             if own.any(|(p, other)| p == phase && slot(other) == slot(point)) {
                 return Err("two votes of a replica for one position");
             }
@@ -372,8 +408,10 @@ impl Net<'_> {
             s.votes.insert((phase, point), bits);
             s.log(i).count(&vote(phase, point, self.place(i)));
             if phase == Phase::Commit {
-                s.proofs[i] = s.logs[i].fixed().filter(|_| !planted(Bug::ForgetPrepareVotes)).cloned();
-                // Whoever completes the quorum learns at once that the entry is final. That is the earliest time for an answer.
+                s.proofs[i] =
+                    s.logs[i].fixed().filter(|_| !planted(Bug::ForgetPrepareVotes)).cloned();
+                // Whoever completes the quorum learns at once that the entry is final. That is the
+                // earliest time for an answer.
                 if self.is_quorum(bits) {
                     self.votes(s, i, phase, point);
                 }
@@ -382,16 +420,24 @@ impl Net<'_> {
         Ok(())
     }
 
-    /// What `i` has signed is stored, with the entries it has voted for and those of a cut it has helped to decide.
+    /// What `i` has signed is stored, with the entries it has voted for and those of a cut it has
+    /// helped to decide.
     fn restart(&self, s: &mut State, i: usize) {
         let old = s.logs[i].clone();
         let cut = *old.cut();
         let mut log = Log::new(self.committee, self.place(i), cut);
         s.proofs[i].clone().into_iter().for_each(|proof| log.prove(proof));
-        let own: Vec<_> = s.votes.iter().filter(|(_, bits)| **bits >> i & 1 == 1).map(|(key, _)| *key).collect();
+        let own: Vec<_> =
+            s.votes.iter().filter(|(_, bits)| **bits >> i & 1 == 1).map(|(key, _)| *key).collect();
         let decided = s.newest().1.end;
-        let decided = Some(decided).filter(|end| s.epochs[i] < s.newest().0 && old.missing(*end).is_none());
-        for end in own.iter().map(|(_, point)| *point).filter(|point| covers(*point, cut.end)).chain(decided) {
+        let decided =
+            Some(decided).filter(|end| s.epochs[i] < s.newest().0 && old.missing(*end).is_none());
+        for end in own
+            .iter()
+            .map(|(_, point)| *point)
+            .filter(|point| covers(*point, cut.end))
+            .chain(decided)
+        {
             for position in cut.end.position + 1..=end.position {
                 log.take(link(first(end, position)));
             }
@@ -406,7 +452,10 @@ impl Net<'_> {
     /// It needs a quorum that holds what the reports name.
     fn decide(&self, s: &mut State, joined: Joined) -> Result<(), &'static str> {
         let (newest, before) = s.newest();
-        let reports = (0..).zip(joined).filter_map(|(place, report)| Some((ReplicaIndex(place), report?))).collect();
+        let reports = (0..)
+            .zip(joined)
+            .filter_map(|(place, report)| Some((ReplicaIndex(place), report?)))
+            .collect();
         let voters = self.up.iter().filter(|i| s.epochs[**i] == newest);
         let cuts = voters.filter_map(|i| next_cut(&s.logs[*i], Epoch(newest + 1), &reports).ok());
         let cuts: Vec<LogHead> = cuts.collect();
@@ -432,7 +481,8 @@ impl Net<'_> {
         s.check_final(cut.end)
     }
 
-    /// Whether these replicas alone make a new entry final, with nothing but what they hold. Otherwise: the steps that lead nowhere.
+    /// Whether these replicas alone make a new entry final, with nothing but what they hold.
+    /// Otherwise: the steps that lead nowhere.
     fn go_on(&self, s: &State) -> Result<(), Broken> {
         let (mut s, mut schedule) = (s.clone(), Vec::new());
         while !is_new(s.answered) {
@@ -462,7 +512,14 @@ fn is_new(end: LogPoint) -> bool {
 }
 
 fn vote(phase: Phase, point: LogPoint, replica: ReplicaIndex) -> LogVote {
-    LogVote { committee: Digest::ZERO, term: link(point).term, point, phase, replica, signature: Signature([0; 64]) }
+    LogVote {
+        committee: Digest::ZERO,
+        term: link(point).term,
+        point,
+        phase,
+        replica,
+        signature: Signature([0; 64]),
+    }
 }
 
 fn digest(s: &State) -> u64 {
@@ -478,7 +535,8 @@ pub fn search(bounds: Bounds, mut tell: impl FnMut(&Found)) -> Found {
     let committee = &shape.network.committees[0];
     let net = Net { committee, bounds, up: &[0, 1, 2], is_open: true };
     let wide = Bounds { positions: 30, epochs: 14, reports: usize::MAX, ..bounds };
-    let quorums: &[&[usize]] = if bounds.liar.is_some() { &[&[0, 1, 2]] } else { &[&[0, 1], &[0, 2], &[1, 2]] };
+    let quorums: &[&[usize]] =
+        if bounds.liar.is_some() { &[&[0, 1, 2]] } else { &[&[0, 1], &[0, 2], &[1, 2]] };
     let alone = |up| Net { committee, bounds: wide, up, is_open: false };
 
     let mut found = Found::default();
@@ -488,7 +546,10 @@ pub fn search(bounds: Bounds, mut tell: impl FnMut(&Found)) -> Found {
     let root = digest(&start);
     seen.insert(root, (root, None));
     let mut level = vec![(root, start)];
-    let fail = |found: Found, seen: &Table<u64, (u64, Option<Step>)>, mut at: u64, (broken, rest): Broken| {
+    let fail = |found: Found,
+                seen: &Table<u64, (u64, Option<Step>)>,
+                mut at: u64,
+                (broken, rest): Broken| {
         let mut steps = Vec::new();
         while let Some((before, Some(step))) = seen.get(&at) {
             steps.push(*step);

@@ -1,5 +1,6 @@
-//! A shard whose keys sign any header: any epoch, any stamp, and any chains of credits, which need not agree with each other.
-//! It also tries credits that no honest shard would send, and chains that lead nowhere.
+//! A shard whose keys sign any header: any epoch, any stamp, and any chains of credits, which need
+//! not agree with each other. It also tries credits that no honest shard would send, and chains
+//! that lead nowhere.
 
 use crate::keys::StandIn;
 use crate::random::Random;
@@ -11,7 +12,8 @@ use smt_types::credit::{Channel, Content, Credit, CreditBundle, Parcel, Stretch}
 use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
 use smt_types::payment::call_memo;
 use smt_types::{
-    Address, Amount, Bounded, DenseTime, Domain, Epoch, Lamport, PaymentId, ReplicaIndex, Seq, ShardAddress, hash,
+    Address, Amount, Bounded, DenseTime, Domain, Epoch, Lamport, PaymentId, ReplicaIndex, Seq,
+    ShardAddress, hash,
 };
 
 /// One such shard. Chances are in permille.
@@ -51,7 +53,8 @@ pub enum Trick {
 }
 
 impl Trick {
-    const ALL: [Trick; 5] = [Trick::OffRoute, Trick::Shortcut, Trick::Repack, Trick::Unconnected, Trick::Withhold];
+    const ALL: [Trick; 5] =
+        [Trick::OffRoute, Trick::Shortcut, Trick::Repack, Trick::Unconnected, Trick::Withhold];
 
     /// Its name among the faults of a run.
     #[must_use]
@@ -70,7 +73,10 @@ impl Trick {
 fn append(chain: &mut Vec<Parcel>, mut credits: &[Credit], most: u64, random: &mut Random) {
     while !credits.is_empty() {
         let (packed, rest) = credits.split_at(credits.len().min(random.between(1, most) as usize));
-        chain.push(Parcel::new(chain.last().map(Parcel::after).unwrap_or_default(), packed.to_vec()).unwrap());
+        chain.push(
+            Parcel::new(chain.last().map(Parcel::after).unwrap_or_default(), packed.to_vec())
+                .unwrap(),
+        );
         credits = rest;
     }
 }
@@ -105,7 +111,8 @@ impl Rogue {
         if random.chance(self.extremes) { random.pick(extremes) } else { usual }
     }
 
-    /// The shards of a payer and a payee whose route has the hop to `destination`, or lacks it if `is_on_route` is false.
+    /// The shards of a payer and a payee whose route has the hop to `destination`, or lacks it if
+    /// `is_on_route` is false.
     fn ends(
         &self,
         shape: &Shape,
@@ -121,13 +128,25 @@ impl Rogue {
         }
     }
 
-    fn credit(&mut self, shape: &Shape, [start, home]: [ShardAddress; 2], random: &mut Random) -> Credit {
+    fn credit(
+        &mut self,
+        shape: &Shape,
+        [start, home]: [ShardAddress; 2],
+        random: &mut Random,
+    ) -> Credit {
         let account = |shard: ShardAddress, random: &mut Random| {
-            let owners = shape.owners.iter().filter(|owner| owner.shard == shard).map(|owner| owner.address);
-            random.pick(&owners.chain([built_in(shard), registry_of(shard)]).collect::<Vec<Address>>())
+            let owners =
+                shape.owners.iter().filter(|owner| owner.shard == shard).map(|owner| owner.address);
+            random.pick(
+                &owners.chain([built_in(shard), registry_of(shard)]).collect::<Vec<Address>>(),
+            )
         };
         let supply = shape.network.supply.0;
-        let amount = self.usual_or(random.between(1, 20), &[0, supply / 2, supply, u64::MAX / 2, u64::MAX], random);
+        let amount = self.usual_or(
+            random.between(1, 20),
+            &[0, supply / 2, supply, u64::MAX / 2, u64::MAX],
+            random,
+        );
         let content = match self.usual_or(0, &[1, 2, 3], random) {
             0 => Content::default(),
             1 => Content::refusal("forged", ""),
@@ -146,13 +165,24 @@ impl Rogue {
     }
 
     /// Extends or forks one of its chains, and returns it with its destination.
-    fn extend(&mut self, shape: &Shape, repacks: bool, random: &mut Random) -> (ShardAddress, Vec<Parcel>) {
+    fn extend(
+        &mut self,
+        shape: &Shape,
+        repacks: bool,
+        random: &mut Random,
+    ) -> (ShardAddress, Vec<Parcel>) {
         let mut chosen = random.index(self.chains.len());
         if repacks || random.chance(self.forks) {
             let (destination, mut fork) = self.chains[chosen].clone();
-            let dropped = fork.split_off(fork.len().saturating_sub(random.index(3) + usize::from(repacks)));
+            let dropped =
+                fork.split_off(fork.len().saturating_sub(random.index(3) + usize::from(repacks)));
             if repacks {
-                append(&mut fork, &Vec::from_iter(dropped.iter().flat_map(Parcel::credits).cloned()), 5, random);
+                append(
+                    &mut fork,
+                    &Vec::from_iter(dropped.iter().flat_map(Parcel::credits).cloned()),
+                    5,
+                    random,
+                );
             }
             self.chains.push((destination, fork));
             chosen = self.chains.len() - 1;
@@ -165,19 +195,30 @@ impl Rogue {
         self.chains[chosen].clone()
     }
 
-    /// Signs its next header, and returns it with the trick that it tries. Its chains do not keep what no replica would take.
-    pub fn forge(&mut self, shape: &Shape, now: u64, random: &mut Random) -> (CreditBundle, Option<Trick>) {
+    /// Signs its next header, and returns it with the trick that it tries. Its chains do not keep
+    /// what no replica would take.
+    pub fn forge(
+        &mut self,
+        shape: &Shape,
+        now: u64,
+        random: &mut Random,
+    ) -> (CreditBundle, Option<Trick>) {
         let trick = random.chance(self.tricks).then(|| random.pick(&Trick::ALL));
-        let (mut destination, mut parcels) = self.extend(shape, trick == Some(Trick::Repack), random);
+        let (mut destination, mut parcels) =
+            self.extend(shape, trick == Some(Trick::Repack), random);
         match trick {
             Some(Trick::OffRoute) => {
-                let credit = self.credit(shape, self.ends(shape, destination, false, random), random);
+                let credit =
+                    self.credit(shape, self.ends(shape, destination, false, random), random);
                 append(&mut parcels, &[credit], 1, random);
             }
             Some(Trick::Shortcut) => {
                 destination = random.pick(&shape.shards[..shape.shards.len() - 1]);
-                parcels =
-                    Parcel::pack(Channel::default(), [self.credit(shape, [self.shard, destination], random)]).unwrap();
+                parcels = Parcel::pack(
+                    Channel::default(),
+                    [self.credit(shape, [self.shard, destination], random)],
+                )
+                .unwrap();
             }
             Some(Trick::Unconnected) => {
                 let last = parcels.pop().unwrap();
@@ -202,18 +243,25 @@ impl Rogue {
         random: &mut Random,
     ) -> CreditBundle {
         let sent = parcels.last().unwrap().after();
-        let received = Channel { count: self.usual_or(0, &[1, u64::MAX], random), ..Channel::default() };
-        let changes = LinkChanges(Bounded::truncated(vec![LinkChange { peer: destination, sent, received }]));
+        let received =
+            Channel { count: self.usual_or(0, &[1, u64::MAX], random), ..Channel::default() };
+        let changes =
+            LinkChanges(Bounded::truncated(vec![LinkChange { peer: destination, sent, received }]));
         self.epoch += u64::from(self.epoch == 0 || !random.chance(self.repeats));
         let mut header = shape.network.genesis_headers.last().unwrap().clone();
         header.epoch = Epoch(self.usual_or(self.epoch, &[1 << 40, u64::MAX - self.epoch], random));
         header.lamport = Lamport(self.usual_or(self.epoch, &[now, u64::MAX], random));
-        header.dense =
-            DenseTime { time_us: self.usual_or(now + self.ahead_us, &[0, MAX_TIME_US], random), ..header.dense };
+        header.dense = DenseTime {
+            time_us: self.usual_or(now + self.ahead_us, &[0, MAX_TIME_US], random),
+            ..header.dense
+        };
         header.links = changes.digest();
         let first_key = (shape.shards.len() - 1) * shape.replicas;
-        let sign = |seat: usize| header.sign(ReplicaIndex(seat as u8), &StandIn::new((first_key + seat) as u64));
-        let signatures = Bounded::truncated((0..shape.network.committees[0].quorum()).map(sign).collect());
+        let sign = |seat: usize| {
+            header.sign(ReplicaIndex(seat as u8), &StandIn::new((first_key + seat) as u64))
+        };
+        let signatures =
+            Bounded::truncated((0..shape.network.committees[0].quorum()).map(sign).collect());
         let header = CertifiedHeader { header, changes, signatures };
         CreditBundle { header, destination, parcels: Stretch(Bounded::truncated(parcels)) }
     }

@@ -15,27 +15,34 @@ pub struct Options {
     pub seconds: u64,
     /// Keep the event log and give its end with a failure.
     pub trace: bool,
-    /// One committee of nine with so many Byzantine replicas; 0: networks of all shapes, and honest.
+    /// One committee of nine with so many Byzantine replicas; 0: networks of all shapes, and
+    /// honest.
     pub liars: usize,
-    /// 3^level shards of three replicas each; otherwise the seed draws a network of three to nine replicas.
+    /// 3^level shards of three replicas each; otherwise the seed draws a network of three to nine
+    /// replicas.
     pub level: Option<u8>,
     /// Digest all effects, to tell whether two runs are the same. A sixth of a run's time.
     pub digest: bool,
     /// Whether seats are replaced; otherwise the seed draws that.
     pub seats: Option<bool>,
-    /// One committee of nine whose first sequencer signs two entries at each position. Another member withholds, and operations are called.
+    /// One committee of nine whose first sequencer signs two entries at each position. Another
+    /// member withholds, and operations are called.
     pub lying_sequencer: bool,
-    /// The seed draws small limits, committees of three, four or nine, and opponents without a script. `liars` and `level` are ignored.
+    /// The seed draws small limits, committees of three, four or nine, and opponents without a
+    /// script. `liars` and `level` are ignored.
     pub small: bool,
-    /// Districts have three shards, so that credits pass through other shards, and only partners are connected. There are nine shards unless
-    /// `level` is given. `liars`, `lying_sequencer` and `small` are ignored.
+    /// Districts have three shards, so that credits pass through other shards, and only partners
+    /// are connected. There are nine shards unless `level` is given. `liars`, `lying_sequencer` and
+    /// `small` are ignored.
     pub routed: bool,
-    /// The network stops at a random moment, and a new genesis continues it. It may have lost stores by then, and it may grow.
+    /// The network stops at a random moment, and a new genesis continues it. It may have lost
+    /// stores by then, and it may grow.
     pub restart: bool,
 }
 
 impl Options {
-    /// Payments that a run must certify to count: 500, or 30 with small limits. Fewer are enough if its faults last less than 30 s.
+    /// Payments that a run must certify to count: 500, or 30 with small limits. Fewer are enough if
+    /// its faults last less than 30 s.
     pub(crate) fn certified_min(&self) -> u64 {
         let full = if self.small { 30 } else { 500 };
         full * self.seconds.min(30) / 30
@@ -45,7 +52,9 @@ impl Options {
     #[must_use]
     pub fn command(&self, seed: u64) -> String {
         let Options { seconds, liars, .. } = self;
-        let shards = self.level.map_or(String::new(), |level| format!(" --shards {}", ShardAddress::count(level)));
+        let shards = self
+            .level
+            .map_or(String::new(), |level| format!(" --shards {}", ShardAddress::count(level)));
         let seats = self.seats.map_or("", |seats| if seats { " --seats" } else { " --no-seats" });
         let sequencer = if self.lying_sequencer { " --lying-sequencer" } else { "" };
         let small = if self.small { " --small" } else { "" };
@@ -78,7 +87,8 @@ impl Default for Options {
 pub enum Verdict {
     /// All invariants held, and everything came to its end.
     Passed,
-    /// The same, but no fault was injected, too little was paid, or no seat was replaced although that was asked for: it shows nothing.
+    /// The same, but no fault was injected, too little was paid, or no seat was replaced although
+    /// that was asked for: it shows nothing.
     Vacuous,
     /// The invariant and what was seen.
     Failed(&'static str, String),
@@ -107,24 +117,36 @@ pub fn simulate(seed: u64, options: Options) -> Outcome {
     let mut world = World::new(seed, options);
     let verdict = match guarded(|| world.run()) {
         Err((name, what)) => Verdict::Failed(name, what),
-        Ok(()) if world.counts.faults.is_empty() || world.counts.certified < options.certified_min() => {
+        Ok(())
+            if world.counts.faults.is_empty()
+                || world.counts.certified < options.certified_min() =>
+        {
             Verdict::Vacuous
         }
         Ok(()) if options.seats == Some(true) && world.counts.replaced == 0 => Verdict::Vacuous,
         Ok(()) => Verdict::Passed,
     };
     let log = if matches!(verdict, Verdict::Failed(..)) { world.log() } else { Vec::new() };
-    Outcome { seed, verdict, seconds: world.seconds(), digest: world.digest(), counts: world.counts, log }
+    Outcome {
+        seed,
+        verdict,
+        seconds: world.seconds(),
+        digest: world.digest(),
+        counts: world.counts,
+        log,
+    }
 }
 
 /// A panic is a broken invariant like any other.
 pub(crate) fn guarded(run: impl FnOnce() -> Result<(), Broken>) -> Result<(), Broken> {
-    catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| Err(("no panic", message(panic.as_ref()))))
+    catch_unwind(AssertUnwindSafe(run))
+        .unwrap_or_else(|panic| Err(("no panic", message(panic.as_ref()))))
 }
 
 fn message(panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().map(|s| (*s).to_owned());
-    text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "a panic without text".into())
+    text.or_else(|| panic.downcast_ref::<String>().cloned())
+        .unwrap_or_else(|| "a panic without text".into())
 }
 
 /// The totals of many runs.
@@ -200,8 +222,9 @@ impl Totals {
     }
 }
 
-/// Runs seeds from `first` on, on `threads` cores, until `wanted` of them count; vacuous ones are replaced by further seeds.
-/// `tell` is called after each run, in no particular order. Stops early after `failures_max` failures.
+/// Runs seeds from `first` on, on `threads` cores, until `wanted` of them count; vacuous ones are
+/// replaced by further seeds. `tell` is called after each run, in no particular order. Stops early
+/// after `failures_max` failures.
 pub fn sweep(
     first: u64,
     wanted: u64,
@@ -221,8 +244,12 @@ pub fn sweep(
                         let totals = totals.lock().unwrap();
                         let done = totals.passed + totals.failed.len() as u64;
                         let started = next.load(Ordering::SeqCst) - first;
-                        let enough = started >= wanted + totals.vacuous.len() as u64 || done >= wanted;
-                        if enough || started >= wanted + spare || totals.failed.len() >= failures_max {
+                        let enough =
+                            started >= wanted + totals.vacuous.len() as u64 || done >= wanted;
+                        if enough
+                            || started >= wanted + spare
+                            || totals.failed.len() >= failures_max
+                        {
                             return;
                         }
                         next.fetch_add(1, Ordering::SeqCst)

@@ -1,4 +1,5 @@
-//! A network's fixed part: shards, committees, owners, genesis. The same for every seed of one shape.
+//! A network's fixed part: shards, committees, owners, genesis. The same for every seed of one
+//! shape.
 
 use crate::keys;
 use smt_consensus::Network;
@@ -10,7 +11,9 @@ use smt_restart::{LastCut, RestartError};
 use smt_types::LogPoint;
 use smt_types::codec::Bounded;
 use smt_types::message::NodeId;
-use smt_types::{Address, Amount, Committee, Genesis, Limits, NetworkId, Prices, PublicKey, Rules, ShardAddress};
+use smt_types::{
+    Address, Amount, Committee, Genesis, Limits, NetworkId, Prices, PublicKey, Rules, ShardAddress,
+};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -29,13 +32,15 @@ pub const PRICED_START: u64 = 700;
 /// What each patron starts with. It buys a million million gas.
 pub const PATRON_START: u64 = 1_000_000;
 
-/// The limits of a network with prices. The first owner of each shard collects its fees, so that account pays and is paid too.
+/// The limits of a network with prices. The first owner of each shard collects its fees, so that
+/// account pays and is paid too.
 pub const PRICED: Limits = Limits {
     prices: Some(Prices { fee: Amount(2), unit_price: Amount(1), units_max: 1 << 15 }),
     ..Limits::DEVELOPMENT
 };
 
-/// Routes through districts of three shards. A credit takes up to two hops among 9 shards, and up to three among 27.
+/// Routes through districts of three shards. A credit takes up to two hops among 9 shards, and up
+/// to three among 27.
 pub const SHRUNK: Routes = Routes { district_levels: 1 };
 
 /// An account's owner.
@@ -64,7 +69,8 @@ pub struct Shape {
     pub genesis: Genesis,
     /// Owners of all shards.
     pub owners: Vec<Owner>,
-    /// With prices, one rich owner in each shard, who buys storage and gas for others. Nobody pays these.
+    /// With prices, one rich owner in each shard, who buys storage and gas for others. Nobody pays
+    /// these.
     pub patrons: Vec<Owner>,
     /// The start state of each shard, if the network continues another one.
     pub starts: Vec<Contents>,
@@ -73,24 +79,42 @@ pub struct Shape {
 }
 
 impl Shape {
-    /// The network that continues this one after its last cut. It has the same owners, and shards of at least this one's level.
+    /// The network that continues this one after its last cut. It has the same owners, and shards
+    /// of at least this one's level.
     ///
     /// # Errors
     /// The restart refuses it.
-    pub fn successor(&self, cut: &LastCut, level: u8, replicas: usize) -> Result<Shape, RestartError> {
+    pub fn successor(
+        &self,
+        cut: &LastCut,
+        level: u8,
+        replicas: usize,
+    ) -> Result<Shape, RestartError> {
         let template = shape_along(level, replicas, self.genesis.limits, self.network.routes);
         let (genesis, starts) =
             cut.continue_in(Genesis { accounts: Bounded::default(), ..template.genesis.clone() })?;
         let moved = |owners: &[Owner]| {
-            owners.iter().map(|owner| Owner { shard: owner.address.shard(level), ..*owner }).collect()
+            owners
+                .iter()
+                .map(|owner| Owner { shard: owner.address.shard(level), ..*owner })
+                .collect()
         };
-        Ok(assemble(genesis, self.network.routes, moved(&self.owners), moved(&self.patrons), starts))
+        Ok(assemble(
+            genesis,
+            self.network.routes,
+            moved(&self.owners),
+            moved(&self.patrons),
+            starts,
+        ))
     }
 
     /// The point after which the log of a shard begins.
     #[must_use]
     pub fn log_start(&self, shard: ShardAddress) -> LogPoint {
-        LogPoint { position: self.genesis.start_of(shard).map_or(0, |start| start.position), ..LogPoint::default() }
+        LogPoint {
+            position: self.genesis.start_of(shard).map_or(0, |start| start.position),
+            ..LogPoint::default()
+        }
     }
 
     /// The ledger with which a shard starts.
@@ -99,18 +123,25 @@ impl Shape {
         let Some(start) = self.genesis.start_of(shard) else {
             return ShardLedger::genesis(&self.genesis, shard).unwrap().0;
         };
-        ShardLedger::from_contents(&self.genesis, shard, self.starts[shard.index() as usize].clone(), start.position)
-            .unwrap()
+        ShardLedger::from_contents(
+            &self.genesis,
+            shard,
+            self.starts[shard.index() as usize].clone(),
+            start.position,
+        )
+        .unwrap()
     }
 
-    /// Whether two seats would be connected in a large network, where a replica has only one partner in each adjacent shard.
+    /// Whether two seats would be connected in a large network, where a replica has only one
+    /// partner in each adjacent shard.
     #[must_use]
     pub fn connects(&self, one: NodeId, other: NodeId) -> bool {
         one.shard == other.shard || self.partners.contains(&(one, other))
     }
 }
 
-/// The shape with 3^`level` shards of `replicas` replicas. Built once: genesis costs a millisecond a shard.
+/// The shape with 3^`level` shards of `replicas` replicas. Built once: genesis costs a millisecond
+/// a shard.
 #[must_use]
 pub fn shape(level: u8, replicas: usize) -> Arc<Shape> {
     shape_with(level, replicas, Limits::DEVELOPMENT)
@@ -128,7 +159,8 @@ pub fn shape_along(level: u8, replicas: usize, limits: Limits, routes: Routes) -
     static SHAPES: Mutex<Vec<Arc<Shape>>> = Mutex::new(Vec::new());
     let mut shapes = SHAPES.lock().unwrap_or_else(PoisonError::into_inner);
     let is_it = |shape: &&Arc<Shape>| {
-        (shape.level, shape.replicas, shape.genesis.limits, shape.network.routes) == (level, replicas, limits, routes)
+        (shape.level, shape.replicas, shape.genesis.limits, shape.network.routes)
+            == (level, replicas, limits, routes)
     };
     shapes.iter().find(is_it).cloned().unwrap_or_else(|| {
         shapes.push(Arc::new(build(level, replicas, limits, routes)));
@@ -150,24 +182,32 @@ fn build(level: u8, replicas: usize, limits: Limits, routes: Routes) -> Shape {
         }
     }
     let start = if limits.prices.is_some() { PRICED_START } else { START };
-    let first_owner = |shard| owners.iter().find(|owner| owner.shard == shard).map(|owner| owner.address);
-    let fee_accounts = shards.iter().filter_map(|shard| limits.prices.and(first_owner(*shard))).collect();
-    let mut accounts: Vec<(Address, Amount)> = owners.iter().map(|owner| (owner.address, Amount(start))).collect();
+    let first_owner =
+        |shard| owners.iter().find(|owner| owner.shard == shard).map(|owner| owner.address);
+    let fee_accounts =
+        shards.iter().filter_map(|shard| limits.prices.and(first_owner(*shard))).collect();
+    let mut accounts: Vec<(Address, Amount)> =
+        owners.iter().map(|owner| (owner.address, Amount(start))).collect();
     let patron = |shard: &ShardAddress| {
-        let key = (0..).map(|number| keys::public_key(9, number)).find(|key| shard.contains(&key.address()))?;
+        let key = (0..)
+            .map(|number| keys::public_key(9, number))
+            .find(|key| shard.contains(&key.address()))?;
         limits.prices.map(|_| Owner { key, address: key.address(), shard: *shard })
     };
     let patrons: Vec<Owner> = shards.iter().filter_map(patron).collect();
     accounts.extend(patrons.iter().map(|patron| (patron.address, Amount(PATRON_START))));
     accounts.sort_unstable();
-    let keys_of =
-        |shard: usize| (0..replicas).map(|r| keys::replica_keys((shard * replicas + r) as u64)).collect::<Vec<_>>();
+    let keys_of = |shard: usize| {
+        (0..replicas).map(|r| keys::replica_keys((shard * replicas + r) as u64)).collect::<Vec<_>>()
+    };
     let genesis = Genesis {
         network: NETWORK,
         purpose: smt_types::Purpose::Development,
         level,
         epoch_ms: 1000,
-        committees: Bounded::truncated((0..shards.len()).map(|s| Bounded::truncated(keys_of(s))).collect()),
+        committees: Bounded::truncated(
+            (0..shards.len()).map(|s| Bounded::truncated(keys_of(s))).collect(),
+        ),
         accounts: Bounded::truncated(accounts),
         faucets: Bounded::default(),
         rules: Rules::OBJECTS,
@@ -181,13 +221,20 @@ fn build(level: u8, replicas: usize, limits: Limits, routes: Routes) -> Shape {
     assemble(genesis, routes, owners, patrons, Vec::new())
 }
 
-fn assemble(genesis: Genesis, routes: Routes, owners: Vec<Owner>, patrons: Vec<Owner>, starts: Vec<Contents>) -> Shape {
+fn assemble(
+    genesis: Genesis,
+    routes: Routes,
+    owners: Vec<Owner>,
+    patrons: Vec<Owner>,
+    starts: Vec<Contents>,
+) -> Shape {
     let (level, replicas) = (genesis.level, genesis.committees[0].len());
     let shards: Vec<ShardAddress> = ShardAddress::all(level).collect();
     let committee = |(shard, keys): (&ShardAddress, &Bounded<_, _>)| {
         Committee::assume_possessed(NETWORK, *shard, keys.to_vec()).unwrap()
     };
-    let committees: Vec<Committee> = shards.iter().zip(genesis.committees.iter()).map(committee).collect();
+    let committees: Vec<Committee> =
+        shards.iter().zip(genesis.committees.iter()).map(committee).collect();
     let state = GenesisState::build(&genesis, &committees).expect("the genesis is well formed");
     let network = Network {
         id: NETWORK,
@@ -201,7 +248,18 @@ fn assemble(genesis: Genesis, routes: Routes, owners: Vec<Owner>, patrons: Vec<O
         genesis_tree: state.tree,
     };
     let seats = shards.iter().flat_map(|shard| network.seats(*shard));
-    let pairs = seats.flat_map(|seat| network.partners(seat).into_iter().map(move |partner| (seat, partner)));
+    let pairs = seats
+        .flat_map(|seat| network.partners(seat).into_iter().map(move |partner| (seat, partner)));
     let partners = pairs.filter(|(seat, partner)| seat.replica == partner.replica).collect();
-    Shape { level, replicas, shards, network: Arc::new(network), genesis, owners, patrons, starts, partners }
+    Shape {
+        level,
+        replicas,
+        shards,
+        network: Arc::new(network),
+        genesis,
+        owners,
+        patrons,
+        starts,
+        partners,
+    }
 }

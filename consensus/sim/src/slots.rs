@@ -1,13 +1,16 @@
 //! Contested slots under every short schedule: bounded model checking of the real replicas.
 //!
-//! One payer signs two payments at one slot, each handed to another replica; with two slots, the one before is an ordinary payment.
-//! **A schedule** is a list of rounds. In a round some ways from replica to replica are shut, or one replica is down. Messages on the other
-//! ways arrive in order for 30 ms: long enough for payments to become final and for a cut. Messages on shut ways are held back or lost.
-//! A round may begin with a silence up to the next epoch, in which every replica signs its report: so messages come before or after
-//! reports. At the end all ways open, the payer repeats its payments, and the slots must get free, also for a further payment.
+//! One payer signs two payments at one slot, each handed to another replica; with two slots, the
+//! one before is an ordinary payment. **A schedule** is a list of rounds. In a round some ways from
+//! replica to replica are shut, or one replica is down. Messages on the other ways arrive in order
+//! for 30 ms: long enough for payments to become final and for a cut. Messages on shut ways are
+//! held back or lost. A round may begin with a silence up to the next epoch, in which every replica
+//! signs its report: so messages come before or after reports. At the end all ways open, the payer
+//! repeats its payments, and the slots must get free, also for a further payment.
 //!
-//! All invariants of the seeded runs ([`crate::watch`]) hold at every step, and at the end all replicas stand at one root. Schedules
-//! that lead to one state go on together: replicas are functions of their inputs, so the digest of these names the state.
+//! All invariants of the seeded runs ([`crate::watch`]) hold at every step, and at the end all
+//! replicas stand at one root. Schedules that lead to one state go on together: replicas are
+//! functions of their inputs, so the digest of these names the state.
 
 use crate::lab::{Lab, Mail, pay};
 use crate::random::Random;
@@ -65,17 +68,20 @@ pub enum Space {
 #[must_use]
 pub fn rounds(space: Space) -> Vec<Round> {
     let way = |from: usize, to: usize| 1u128 << (from * 3 + to);
-    let pairs = (0..3).flat_map(|from| (0..3).map(move |to| (from, to))).filter(|(from, to)| from != to);
+    let pairs =
+        (0..3).flat_map(|from| (0..3).map(move |to| (from, to))).filter(|(from, to)| from != to);
     let ways: Vec<u128> = pairs.map(|(from, to)| way(from, to)).collect();
     let mut patterns: Vec<u128> = match space {
         Space::Ways => {
-            let of = |set: u32| (0..6).filter(|n| set >> n & 1 == 1).fold(0, |shut, n| shut | ways[n]);
+            let of =
+                |set: u32| (0..6).filter(|n| set >> n & 1 == 1).fold(0, |shut, n| shut | ways[n]);
             (0..64).map(of).collect()
         }
         Space::Replicas => {
             let one = |node: usize| {
                 let (next, last) = ((node + 1) % 3, (node + 2) % 3);
-                let (mute, deaf) = (way(node, next) | way(node, last), way(next, node) | way(last, node));
+                let (mute, deaf) =
+                    (way(node, next) | way(node, last), way(next, node) | way(last, node));
                 [mute, deaf, mute | deaf]
             };
             std::iter::once(0).chain((0..3).flat_map(one)).collect()
@@ -105,7 +111,8 @@ pub struct Found {
     pub rounds: u64,
     /// Different states they lead to, the last ones included.
     pub states: u64,
-    /// Of the last ones, in how many a payment kept the contested slot, and in how many it became void.
+    /// Of the last ones, in how many a payment kept the contested slot, and in how many it became
+    /// void.
     pub kept: u64,
     /// See above.
     pub void: u64,
@@ -123,7 +130,8 @@ pub struct Start {
 }
 
 impl Start {
-    /// `slots`: 1, or 2 with an ordinary payment before the contested slot. `gateways`: who gets the rivals.
+    /// `slots`: 1, or 2 with an ordinary payment before the contested slot. `gateways`: who gets
+    /// the rivals.
     #[must_use]
     pub fn new(replicas: u8, slots: u64, gateways: [usize; 2]) -> Start {
         let mut lab = Lab::with(0, replicas);
@@ -170,7 +178,8 @@ impl Start {
             watch.signed(&next);
         }
         let passed = |lab: &Lab, seq: u64| {
-            (0..lab.places.len()).all(|node| lab.replica(node).ledger().cut_seq(&self.payer.address) >= Seq(seq))
+            (0..lab.places.len())
+                .all(|node| lab.replica(node).ledger().cut_seq(&self.payer.address) >= Seq(seq))
         };
         for turn in 0..2 * FREE_S as usize {
             if passed(lab, self.slots) {
@@ -186,8 +195,10 @@ impl Start {
                 return finish(lab);
             }
         }
-        let seqs: Vec<_> = lab.places.iter().enumerate().map(|(node, _)| lab.replica(node)).collect();
-        let seqs: Vec<_> = seqs.iter().map(|r| (r.decided(), r.ledger().cut_seq(&self.payer.address))).collect();
+        let seqs: Vec<_> =
+            lab.places.iter().enumerate().map(|(node, _)| lab.replica(node)).collect();
+        let seqs: Vec<_> =
+            seqs.iter().map(|r| (r.decided(), r.ledger().cut_seq(&self.payer.address))).collect();
         Err(("progress", format!("after {FREE_S} s without faults the payer stands at {seqs:?}")))
     }
 
@@ -218,23 +229,33 @@ impl Start {
 
 fn finish(lab: &Lab) -> Result<(), Broken> {
     let Some(watch) = &lab.watch else { return Ok(()) };
-    let ledgers: Vec<_> = (0..lab.places.len()).map(|n| (lab.places[n].id, lab.replica(n).ledger())).collect();
+    let ledgers: Vec<_> =
+        (0..lab.places.len()).map(|n| (lab.places[n].id, lab.replica(n).ledger())).collect();
     watch.live_states(&ledgers)?;
     ledgers.iter().try_for_each(|(id, ledger)| watch.ledger(*id, ledger))?;
     if let Some(id) = watch.finals.iter().find(|id| !watch.model.joined.contains_key(id)) {
         return Err(("nothing final is taken back", format!("{id} was final and is in no cut")));
     }
     let newest = ledgers.iter().map(|(_, ledger)| ledger.epoch()).max();
-    let roots: BTreeSet<Digest> =
-        ledgers.iter().filter(|(_, l)| Some(l.epoch()) == newest).map(|(_, l)| l.state_root()).collect();
+    let roots: BTreeSet<Digest> = ledgers
+        .iter()
+        .filter(|(_, l)| Some(l.epoch()) == newest)
+        .map(|(_, l)| l.state_root())
+        .collect();
     if roots.len() > 1 {
         return Err(("2 confluence", format!("different roots at one cut: {roots:?}")));
     }
     Ok(())
 }
 
-/// Every schedule of `length` rounds of a space. `tell` is called after each first round that is done with.
-pub fn every(start: &Start, space: Space, length: usize, mut tell: impl FnMut(usize, &Found)) -> Found {
+/// Every schedule of `length` rounds of a space. `tell` is called after each first round that is
+/// done with.
+pub fn every(
+    start: &Start,
+    space: Space,
+    length: usize,
+    mut tell: impl FnMut(usize, &Found),
+) -> Found {
     let rounds = rounds(space);
     let mut search = Search { start, rounds, seen: BTreeSet::new(), found: Found::default() };
     for first in 0..search.rounds.len() {
@@ -292,13 +313,16 @@ impl Found {
     fn end(&mut self, lab: &Lab, schedule: &[usize], ended: Result<(), Broken>) {
         match ended {
             Err(broken) => self.fail(schedule, broken),
-            Ok(()) if lab.watch.as_ref().is_some_and(|watch| watch.model.voids.is_empty()) => self.kept += 1,
+            Ok(()) if lab.watch.as_ref().is_some_and(|watch| watch.model.voids.is_empty()) => {
+                self.kept += 1
+            }
             Ok(()) => self.void += 1,
         }
     }
 }
 
-/// `runs` random schedules for a committee of any size, from seed `seed` on; a failure names its seed instead of rounds.
+/// `runs` random schedules for a committee of any size, from seed `seed` on; a failure names its
+/// seed instead of rounds.
 #[must_use]
 pub fn some(replicas: u8, runs: u64, seed: u64) -> Found {
     let mut found = Found::default();
@@ -337,7 +361,11 @@ pub fn draw(replicas: u8, seed: u64) -> (Start, Vec<Round>) {
                 let ways = |way: fn(usize, usize, usize) -> usize| {
                     (0..size).fold(0u128, |shut, other| shut | 1 << way(size, node, other))
                 };
-                shut |= if random.chance(500) { ways(|n, a, b| a * n + b) } else { ways(|n, a, b| b * n + a) };
+                shut |= if random.chance(500) {
+                    ways(|n, a, b| a * n + b)
+                } else {
+                    ways(|n, a, b| b * n + a)
+                };
             }
         }
         let down = random.chance(200).then(|| random.index(size));

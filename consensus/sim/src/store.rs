@@ -1,7 +1,7 @@
 //! A replica's disk: an ordered log of write sets over a map.
 //!
-//! A crash keeps everything up to the last sync and a prefix, drawn by the seed, of the write sets after it; a write set
-//! is never torn (the real store writes each as one batch).
+//! A crash keeps everything up to the last sync and a prefix, drawn by the seed, of the write sets
+//! after it; a write set is never torn (the real store writes each as one batch).
 
 use crate::random::Random;
 use crate::shape::Shape;
@@ -98,7 +98,13 @@ impl Reader for Store {
         self.now.get(&column)?.get(key).cloned()
     }
 
-    fn range(&self, column: Column, prefix: &[u8], from: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
+    fn range(
+        &self,
+        column: Column,
+        prefix: &[u8],
+        from: &[u8],
+        limit: usize,
+    ) -> Vec<(Vec<u8>, Vec<u8>)> {
         let Some(rows) = self.now.get(&column) else { return Vec::new() };
         let start = if from > prefix { from } else { prefix };
         rows.range(start.to_vec()..)

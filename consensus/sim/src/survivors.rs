@@ -1,12 +1,17 @@
-//! A shard with a quorum up goes on, whatever messages were lost before, and even if the other replicas never come back.
+//! A shard with a quorum up goes on, whatever messages were lost before, and even if the other
+//! replicas never come back.
 //!
-//! The seeded runs ([`crate::world`]) let everybody return before they demand progress. Here some never do. A seed draws this:
+//! The seeded runs ([`crate::world`]) let everybody return before they demand progress. Here some
+//! never do. A seed draws this:
 //!
-//! 1. Wallets pay while each kind of message is, on each way and for some hundred milliseconds, delivered, held back or lost.
-//! 2. Replicas stop just after a message of a drawn kind has been delivered, so that crashes hit the steps of the protocol. Some start
-//!    again; as many as the committee bears never do. One member may lie, where the committee bears liars.
-//! 3. Then all ways between those who are up are open, and wallets repeat their payments. Within a minute every payment must be in a cut,
-//!    every credit must have arrived, cuts must go on, and all states must be equal.
+//! 1. Wallets pay while each kind of message is, on each way and for some hundred milliseconds,
+//!    delivered, held back or lost.
+//! 2. Replicas stop just after a message of a drawn kind has been delivered, so that crashes hit
+//!    the steps of the protocol. Some start again; as many as the committee bears never do. One
+//!    member may lie, where the committee bears liars.
+//! 3. Then all ways between those who are up are open, and wallets repeat their payments. Within a
+//!    minute every payment must be in a cut, every credit must have arrived, cuts must go on, and
+//!    all states must be equal.
 //!
 //! The invariants of the seeded runs ([`crate::watch`]) hold at every step.
 
@@ -51,7 +56,8 @@ pub struct Kind {
 }
 
 impl Kind {
-    /// What a seed searches: three, four and nine replicas, three shards, and one liar where the committee bears one.
+    /// What a seed searches: three, four and nine replicas, three shards, and one liar where the
+    /// committee bears one.
     #[must_use]
     pub fn of(seed: u64) -> Kind {
         let (level, replicas, lies) = [
@@ -78,7 +84,9 @@ pub fn run(seed: u64) -> Result<(), String> {
         run.trouble();
         run.settle()
     });
-    outcome.map_err(|(name, what)| format!("{name}: {what}; gone for good {:?}; {}", run.gone, run.story.join("; ")))
+    outcome.map_err(|(name, what)| {
+        format!("{name}: {what}; gone for good {:?}; {}", run.gone, run.story.join("; "))
+    })
 }
 
 /// Runs seeds on all cores and hands on what failed as it comes; answers how many did.
@@ -129,7 +137,8 @@ struct Run {
     size: usize,
     liar: Option<(usize, Liar)>,
     gone: Vec<usize>,
-    /// Payments by owner, each with its shard, one a slot; and second payments at some of these slots.
+    /// Payments by owner, each with its shard, one a slot; and second payments at some of these
+    /// slots.
     signed: BTreeMap<usize, Vec<(usize, SignedPayment)>>,
     rivals: Vec<(usize, SignedPayment)>,
     story: Vec<String>,
@@ -156,7 +165,8 @@ impl Run {
         });
         lab.watch = Some(watch);
         let (signed, rivals) = (BTreeMap::new(), Vec::new());
-        let story = liar.iter().map(|(node, liar)| format!("{node} lies: {:?}", liar.lies())).collect();
+        let story =
+            liar.iter().map(|(node, liar)| format!("{node} lies: {:?}", liar.lies())).collect();
         Run { lab, random, size, liar, gone: Vec::new(), signed, rivals, story }
     }
 
@@ -167,10 +177,13 @@ impl Run {
     /// The honest replicas of a shard that run.
     fn up(&self, shard: usize) -> Vec<usize> {
         let nodes = shard * self.size..(shard + 1) * self.size;
-        nodes.filter(|node| self.lab.places[*node].replica.is_some() && !self.is_liar(*node)).collect()
+        nodes
+            .filter(|node| self.lab.places[*node].replica.is_some() && !self.is_liar(*node))
+            .collect()
     }
 
-    /// An account signs its next payment and hands it to some replica of its shard. One in six signs two payments at that seq.
+    /// An account signs its next payment and hands it to some replica of its shard. One in six
+    /// signs two payments at that seq.
     fn pay(&mut self) {
         let owners = self.lab.shape.owners.clone();
         let number = self.random.index(owners.len());
@@ -216,10 +229,12 @@ impl Run {
             // What these messages bring about is on its way until the next step.
             for mail in std::mem::take(&mut self.lab.mail) {
                 let (what, random) = (kind(&mail.message), &mut self.random);
-                let way = *ways.entry((what, mail.from, mail.to)).or_insert_with(|| match random.below(100) {
-                    n if n < badness => Way::Lost,
-                    n if n < badness * 3 / 2 => Way::Held,
-                    _ => Way::Open,
+                let way = *ways.entry((what, mail.from, mail.to)).or_insert_with(|| {
+                    match random.below(100) {
+                        n if n < badness => Way::Lost,
+                        n if n < badness * 3 / 2 => Way::Held,
+                        _ => Way::Open,
+                    }
                 });
                 match way {
                     Way::Lost => continue,
@@ -229,7 +244,8 @@ impl Run {
                     }
                     Way::Open => self.deliver(mail),
                 }
-                for stop in stops.iter_mut().filter(|stop| stop.after <= step && stop.kind == what) {
+                for stop in stops.iter_mut().filter(|stop| stop.after <= step && stop.kind == what)
+                {
                     stop.nth -= 1;
                 }
                 while let Some(at) = stops.iter().position(|stop| stop.nth == 0) {
@@ -245,10 +261,19 @@ impl Run {
         }
     }
 
-    /// As many crashes as each committee bears, most of them for good, and now and then a restart more.
+    /// As many crashes as each committee bears, most of them for good, and now and then a restart
+    /// more.
     fn stops(&mut self, until: u64) -> Vec<Stop> {
-        const KINDS: [&str; 8] =
-            ["prepare", "commit", "commit", "proposal", "report", "header_signature", "applied", "view_change"];
+        const KINDS: [&str; 8] = [
+            "prepare",
+            "commit",
+            "commit",
+            "proposal",
+            "report",
+            "header_signature",
+            "applied",
+            "view_change",
+        ];
         let bound = self.size - self.lab.shape.network.committees[0].quorum();
         let mut drawn: Vec<(usize, bool)> = Vec::new();
         for shard in 0..self.lab.shape.shards.len() {
@@ -280,7 +305,8 @@ impl Run {
             return;
         }
         let back = if returns { " and starts again" } else { "" };
-        self.story.push(format!("{} ms: {node} stops after a {kind}{back}", step * STEP_US / 1_000));
+        self.story
+            .push(format!("{} ms: {node} stops after a {kind}{back}", step * STEP_US / 1_000));
         self.lab.stop(node);
         if returns {
             self.lab.start(node);
@@ -339,9 +365,16 @@ impl Run {
         // Epochs that did not exist when the trouble ended.
         let since = start.iter().max().unwrap_or(&0) + 4;
         for second in 0..SETTLED_S as usize {
-            for (shard, payment) in self.signed.values().flatten().chain(&self.rivals).cloned().collect::<Vec<_>>() {
+            for (shard, payment) in
+                self.signed.values().flatten().chain(&self.rivals).cloned().collect::<Vec<_>>()
+            {
                 // A payer that knows its payment to be final does not repeat it.
-                if !self.lab.watch.as_ref().is_some_and(|watch| watch.finals.contains(&payment.payment.id())) {
+                if !self
+                    .lab
+                    .watch
+                    .as_ref()
+                    .is_some_and(|watch| watch.finals.contains(&payment.payment.id()))
+                {
                     let up = self.up(shard);
                     self.lab.submit(up[second % up.len()], &payment);
                 }
@@ -359,7 +392,8 @@ impl Run {
     }
 
     fn epochs(&self) -> Vec<u64> {
-        let decided = |at: &crate::lab::Node| at.replica.as_ref().map_or(0, |replica| replica.decided().0);
+        let decided =
+            |at: &crate::lab::Node| at.replica.as_ref().map_or(0, |replica| replica.decided().0);
         self.lab.places.iter().map(decided).collect()
     }
 
@@ -370,7 +404,11 @@ impl Run {
             for node in self.up(owners[*number].shard.index() as usize) {
                 let seq = self.lab.replica(node).ledger().cut_seq(&owners[*number].address);
                 if seq != Seq(list.len() as u64) {
-                    return Some(format!("replica {node} has account {number} at seq {} of {}", seq.0, list.len()));
+                    return Some(format!(
+                        "replica {node} has account {number} at seq {} of {}",
+                        seq.0,
+                        list.len()
+                    ));
                 }
             }
         }
@@ -380,7 +418,8 @@ impl Run {
         }
         let up = (0..self.lab.shape.shards.len()).flat_map(|shard| self.up(shard));
         let behind = up.map(|node| (self.lab.replica(node).decided().0, node)).min()?;
-        (behind.0 < since).then(|| format!("replica {} stands at epoch {}, not {since}", behind.1, behind.0))
+        (behind.0 < since)
+            .then(|| format!("replica {} stands at epoch {}, not {since}", behind.1, behind.0))
     }
 
     fn are_equal(&self) -> Result<(), Broken> {
@@ -393,8 +432,13 @@ impl Run {
             let mut roots = BTreeMap::new();
             for node in self.up(shard) {
                 let ledger = self.lab.replica(node).ledger();
-                if *roots.entry(ledger.epoch()).or_insert(ledger.state_root()) != ledger.state_root() {
-                    return Err(("equal cut, equal root", format!("shard {shard} at {:?}", ledger.epoch())));
+                if *roots.entry(ledger.epoch()).or_insert(ledger.state_root())
+                    != ledger.state_root()
+                {
+                    return Err((
+                        "equal cut, equal root",
+                        format!("shard {shard} at {:?}", ledger.epoch()),
+                    ));
                 }
             }
         }
@@ -402,6 +446,8 @@ impl Run {
             !self.is_liar(*node) && matches!(event, Event::NotVoting(_) | Event::Forked(_))
         };
         let stopped = self.lab.events.iter().find(stopped);
-        stopped.map_or(Ok(()), |(node, event)| Err(("honest replicas go on", format!("{node}: {event:?}"))))
+        stopped.map_or(Ok(()), |(node, event)| {
+            Err(("honest replicas go on", format!("{node}: {event:?}")))
+        })
     }
 }

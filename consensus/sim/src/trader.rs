@@ -1,4 +1,5 @@
-//! Calls of the program `sdk/fixtures/trader`, which uses all that programs can do beyond their object.
+//! Calls of the program `sdk/fixtures/trader`, which uses all that programs can do beyond their
+//! object.
 
 use crate::random::Random;
 use crate::shape::Shape;
@@ -7,7 +8,8 @@ use smt_ledger::objects::{LiveObjects, PART_BYTES, RegistryMethod, built_in, pro
 use smt_types::Address;
 use smt_types::registry::RETRY;
 
-/// The compiled program. It is kept in the repository, so that a seed gives the same run with every compiler. `scripts/generate trader` renews it.
+/// The compiled program. It is kept in the repository, so that a seed gives the same run with every
+/// compiler. `scripts/generate trader` renews it.
 pub const MODULE: &[u8] = include_bytes!("../trader.wasm");
 
 /// The method that takes numbered messages.
@@ -30,8 +32,9 @@ pub fn bytes(bytes: &[u8]) -> Value {
 pub fn publish(module: &[u8]) -> Vec<Call> {
     let (name, parts) = (bytes(&program_hash(module).0), module.chunks(PART_BYTES));
     let last = (RegistryMethod::Publish as u32, vec![name.clone(), (parts.len() as u64).into()]);
-    let upload =
-        |(number, part): (u64, _)| (RegistryMethod::Upload as u32, vec![name.clone(), number.into(), bytes(part)]);
+    let upload = |(number, part): (u64, _)| {
+        (RegistryMethod::Upload as u32, vec![name.clone(), number.into(), bytes(part)])
+    };
     (0..).zip(parts).map(upload).chain([last]).collect()
 }
 
@@ -93,21 +96,28 @@ pub fn object(traders: &[Address], shape: &Shape, random: &mut Random) -> Addres
 /// Any call of a trader. Three in ten fail on request.
 pub fn any(traders: &[Address], shape: &Shape, now: u64, random: &mut Random) -> Call {
     let how = random.below(10) as u8;
-    let payee = if random.chance(700) { random.pick(&shape.owners).address } else { object(traders, shape, random) };
+    let payee = if random.chance(700) {
+        random.pick(&shape.owners).address
+    } else {
+        object(traders, shape, random)
+    };
     match random.below(13) {
         8 | 9 => {
             let (other, back) = (object(traders, shape, random), random.below(6));
             (13, vec![bytes(&other.0), random.between(1, 30).into(), how.into(), back.into()])
         }
         10 => (RETRY, vec![random.below(12).into()]),
-        11 if random.chance(500) => (16, vec![bytes(&random.pick(traders).0), random.between(2, 12).into()]),
+        11 if random.chance(500) => {
+            (16, vec![bytes(&random.pick(traders).0), random.between(2, 12).into()])
+        }
         11 => (17, Vec::new()),
         0..3 => (3, vec![bytes(&payee.0), random.between(1, 60).into(), how.into()]),
         3 | 4 => (4, vec![bytes(&random.pick(traders).0), how.into()]),
         5 if random.chance(300) => (8, vec![random.between(1, 900).into()]),
         5 => plan(now - 500_000 + random.below(3_000_000), random.between(1, 3), how),
         _ => {
-            let next = |_| Value::Array(vec![bytes(&random.pick(traders).0), random.below(15).into()]);
+            let next =
+                |_| Value::Array(vec![bytes(&random.pick(traders).0), random.below(15).into()]);
             (10, vec![bytes(&payee.0), Value::Array((0..2).map(next).collect()), how.into()])
         }
     }

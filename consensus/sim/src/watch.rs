@@ -17,9 +17,11 @@
 //! | [`gas`] | 31 to 34: money backs all gas, work is paid for by its payer alone, and a sponsor loses at most its rates |
 //! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order, 27 storage is paid for |
 //!
-//! 22 to 24, 28 and 29 need the true time or the limits of a run, and are checked in [`crate::world`].
+//! 22 to 24, 28 and 29 need the true time or the limits of a run, and are checked in
+//! [`crate::world`].
 //!
-//! For honest replicas any evidence, fork, divergence or loss of the right to vote is a failure too.
+//! For honest replicas any evidence, fork, divergence or loss of the right to vote is a failure
+//! too.
 
 pub mod budget;
 pub mod cuts;
@@ -45,7 +47,9 @@ use smt_types::batch::Batch;
 use smt_types::credit::Credit;
 use smt_types::cut::Decision;
 use smt_types::message::{Message, NodeId};
-use smt_types::{Bitmap, Canonical, Digest, PaymentId, ReplicaIndex, ShardAddress, SignedPayment, Slot};
+use smt_types::{
+    Bitmap, Canonical, Digest, PaymentId, ReplicaIndex, ShardAddress, SignedPayment, Slot,
+};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -83,8 +87,12 @@ impl Fact {
     #[must_use]
     pub fn is_in(&self, store: &Store) -> bool {
         let (column, key, bytes) = match self {
-            Fact::Cut(decision) => (Column::Cut, stored::epoch_key(decision.value.epoch), decision.to_bytes()),
-            Fact::Header(stored) => (Column::OwnHeader, stored::epoch_key(stored.header.epoch), stored.to_bytes()),
+            Fact::Cut(decision) => {
+                (Column::Cut, stored::epoch_key(decision.value.epoch), decision.to_bytes())
+            }
+            Fact::Header(stored) => {
+                (Column::OwnHeader, stored::epoch_key(stored.header.epoch), stored.to_bytes())
+            }
             Fact::Ran(id, record) => (Column::Outcome, id.clone(), record.clone()),
         };
         store.get(column, &key) == Some(bytes)
@@ -103,7 +111,11 @@ pub fn facts(writes: &[Write]) -> Vec<Fact> {
                 found.extend(decision.map(|decision| Fact::Cut(Box::new(decision))));
             }
             Column::OwnHeader => {
-                found.extend(StoredHeader::from_bytes(value, usize::MAX).ok().map(|h| Fact::Header(Box::new(h))));
+                found.extend(
+                    StoredHeader::from_bytes(value, usize::MAX)
+                        .ok()
+                        .map(|h| Fact::Header(Box::new(h))),
+                );
             }
             Column::Outcome => found.push(Fact::Ran(write.key.clone(), value.clone())),
             _ => {}
@@ -215,7 +227,9 @@ impl Watch {
                 self.learn(batch);
                 Ok(())
             }
-            Message::Applied(applied) if applied.replica == liar.replica => self.lie_applied(liar, applied),
+            Message::Applied(applied) if applied.replica == liar.replica => {
+                self.lie_applied(liar, applied)
+            }
             _ => Ok(()),
         }
     }
@@ -237,17 +251,26 @@ impl Watch {
         }
         self.names(from, message, store)?;
         match message {
-            Message::Vote(vote, _) | Message::Batch(_, Some(vote)) if vote.replica == from.replica => {
+            Message::Vote(vote, _) | Message::Batch(_, Some(vote))
+                if vote.replica == from.replica =>
+            {
                 self.votes.entry(vote.header).or_default().insert(vote.replica, vote.bits.clone());
                 Ok(())
             }
             Message::Certificate(certificate) => {
-                if let Some(own) = certificate.votes.iter().find(|part| part.replica == from.replica) {
-                    self.votes.entry(certificate.header).or_default().insert(own.replica, own.bits.clone());
+                if let Some(own) =
+                    certificate.votes.iter().find(|part| part.replica == from.replica)
+                {
+                    self.votes
+                        .entry(certificate.header)
+                        .or_default()
+                        .insert(own.replica, own.bits.clone());
                 }
                 Ok(())
             }
-            Message::Applied(applied) if applied.replica == from.replica => self.applied_leaves(from, applied, store),
+            Message::Applied(applied) if applied.replica == from.replica => {
+                self.applied_leaves(from, applied, store)
+            }
             Message::Applied(applied) => {
                 self.passed_on += u64::from(!self.seats.is_closed(&applied.header));
                 Ok(())
@@ -273,7 +296,8 @@ impl Watch {
         }
     }
 
-    /// A step whose writes have been seen ([`Watch::writes`]) and are durable, and whose messages leave at once.
+    /// A step whose writes have been seen ([`Watch::writes`]) and are durable, and whose messages
+    /// leave at once.
     ///
     /// # Errors
     /// The first invariant it breaks.
@@ -303,7 +327,11 @@ impl Watch {
     pub fn event(&mut self, node: NodeId, event: &Event, store: &Store) -> Check {
         match event {
             _ if self.liars.contains(&node) => Ok(()),
-            Event::Evidence(_, replica) if self.liars.contains(&NodeId { replica: *replica, ..node }) => Ok(()),
+            Event::Evidence(_, replica)
+                if self.liars.contains(&NodeId { replica: *replica, ..node }) =>
+            {
+                Ok(())
+            }
             Event::Stages { stage, batch, epoch, payments } => {
                 payments.iter().try_for_each(|(id, index)| match stage {
                     Stage::Certified => self.certified(node, *id, batch, *index, store),
@@ -334,13 +362,20 @@ impl Watch {
                     Stage::Received => Ok(()),
                 })
             }
-            Event::Incoming { id, payee, .. } | Event::Credited { id, payee, .. } if !node.shard.contains(payee) => {
+            Event::Incoming { id, payee, .. } | Event::Credited { id, payee, .. }
+                if !node.shard.contains(payee) =>
+            {
                 Err((routes::NAME, format!("{node} reports {id}, which it only passes on")))
             }
             Event::Credited { id, payee, amount, epoch } => {
                 let known = self.model.credited.get(id).copied();
                 let paid = self.payments.get(id).map(|p| (p.payment.payee, p.payment.amount));
-                let paid = paid.or(self.model.objects.sent.get(id).map(|credit| (credit.payee, credit.amount)));
+                let paid = paid.or(self
+                    .model
+                    .objects
+                    .sent
+                    .get(id)
+                    .map(|credit| (credit.payee, credit.amount)));
                 hold!(
                     "6 exactly-once credit",
                     known == Some((node.shard, *epoch)),
@@ -354,9 +389,15 @@ impl Watch {
                 Ok(())
             }
             Event::Evidence(evidence, replica) => Err(accused(node, evidence.kind(), *replica)),
-            Event::NotVoting(reason) if self.seats.renewed.contains(&node) && reason.contains("was replaced") => Ok(()),
+            Event::NotVoting(reason)
+                if self.seats.renewed.contains(&node) && reason.contains("was replaced") =>
+            {
+                Ok(())
+            }
             Event::NotVoting(reason) => Err(("honest replicas go on", format!("{node}: {reason}"))),
-            Event::Forked(reason) => Err(("1 uniqueness", format!("{node} stops its cuts: {reason}"))),
+            Event::Forked(reason) => {
+                Err(("1 uniqueness", format!("{node} stops its cuts: {reason}")))
+            }
             Event::OtherForked(shard, _) if self.rogue == Some(*shard) => Ok(()),
             Event::OtherForked(shard, epoch) => {
                 Err(("1 uniqueness", format!("{node} has two headers of {shard}, {epoch}")))
@@ -365,11 +406,20 @@ impl Watch {
         }
     }
 
-    /// A replica says that a payment is certified: q replicas have voted for it, each durably, and no other payment of its slot is certified
-    /// (invariant 1).
-    fn certified(&mut self, node: NodeId, id: PaymentId, batch: &Digest, index: u16, store: &Store) -> Check {
+    /// A replica says that a payment is certified: q replicas have voted for it, each durably, and
+    /// no other payment of its slot is certified (invariant 1).
+    fn certified(
+        &mut self,
+        node: NodeId,
+        id: PaymentId,
+        batch: &Digest,
+        index: u16,
+        store: &Store,
+    ) -> Check {
         let slot = self.payments.get(&id).map(|p| p.payment.slot());
-        let Some(slot) = slot else { return Err(("validity", format!("{id} is certified and nobody signed it"))) };
+        let Some(slot) = slot else {
+            return Err(("validity", format!("{id} is certified and nobody signed it")));
+        };
         if self.certified.get(&slot) == Some(&id) {
             return Ok(());
         }
@@ -377,9 +427,11 @@ impl Watch {
         self.own_vote(node, batch, store);
         let votes = self.votes.entry(*batch).or_default();
         // A liar may have voted for anything.
-        let honest = |replica: &ReplicaIndex| !self.liars.contains(&NodeId { replica: *replica, ..node });
+        let honest =
+            |replica: &ReplicaIndex| !self.liars.contains(&NodeId { replica: *replica, ..node });
         let liars = self.liars.iter().filter(|liar| liar.shard == node.shard).count();
-        let count = liars + votes.iter().filter(|(replica, bits)| honest(replica) && bits.get(index)).count();
+        let count = liars
+            + votes.iter().filter(|(replica, bits)| honest(replica) && bits.get(index)).count();
         hold!(
             "certificate on quorum",
             count >= quorum,
@@ -390,11 +442,20 @@ impl Watch {
             return Ok(());
         }
         let first = *self.certified.entry(slot).or_insert(id);
-        hold!("1 uniqueness", first == id, "{first} and {id} are certified at seq {} of {:?}", slot.seq, slot.payer);
+        hold!(
+            "1 uniqueness",
+            first == id,
+            "{first} and {id} are certified at seq {} of {:?}",
+            slot.seq,
+            slot.payer
+        );
         Ok(())
     }
 }
 
 fn accused(node: NodeId, kind: &str, replica: ReplicaIndex) -> Broken {
-    ("no evidence against an honest replica", format!("{node} holds {kind} against replica {replica}"))
+    (
+        "no evidence against an honest replica",
+        format!("{node} holds {kind} against replica {replica}"),
+    )
 }

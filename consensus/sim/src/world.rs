@@ -1,4 +1,5 @@
-//! The kernel: event queue, replicas with their disks, the network between them, the end of faults, progress.
+//! The kernel: event queue, replicas with their disks, the network between them, the end of faults,
+//! progress.
 
 use crate::callers::{self, Caller};
 use crate::clients::{self, Client};
@@ -23,7 +24,8 @@ use smt_consensus::{Effect, Effects, Input, Ledger, Replica};
 use smt_ledger::ShardLedger;
 use smt_types::message::{Message, NodeId};
 use smt_types::{
-    Address, Canonical, Digest, Domain, Epoch, Reconfiguration, ReplicaIndex, ShardAddress, SignedPayment, hash,
+    Address, Canonical, Digest, Domain, Epoch, Reconfiguration, ReplicaIndex, ShardAddress,
+    SignedPayment, hash,
 };
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
@@ -253,7 +255,8 @@ pub struct World {
     lasting: Random,
     /// Draws how long executors take.
     running: Random,
-    /// The delays of links, by sender and receiver; machines beyond its size share those of earlier ones.
+    /// The delays of links, by sender and receiver; machines beyond its size share those of earlier
+    /// ones.
     links: Vec<Vec<u64>>,
     /// Kinds of messages that an outage loses now.
     lost_kinds: &'static [&'static str],
@@ -289,9 +292,11 @@ pub struct World {
     watch: Watch,
     /// The restart that is still to come.
     restart: Option<restart::Plan>,
-    /// Whether a restart has lost entries of a log, so that the counts of programs no longer fit each other.
+    /// Whether a restart has lost entries of a log, so that the counts of programs no longer fit
+    /// each other.
     has_lost_entries: bool,
-    /// The shard whose time a restart has set back. Its scheduled calls keep their delay, so they run before the time that they have named.
+    /// The shard whose time a restart has set back. Its scheduled calls keep their delay, so they
+    /// run before the time that they have named.
     set_back: Option<ShardAddress>,
     /// What happened so far.
     pub counts: Counts,
@@ -304,7 +309,18 @@ impl World {
     /// The network that `seed` draws.
     #[must_use]
     pub fn new(seed: u64, options: Options) -> World {
-        let Options { seconds, trace, liars, level, digest, seats, lying_sequencer, small, routed, restart } = options;
+        let Options {
+            seconds,
+            trace,
+            liars,
+            level,
+            digest,
+            seats,
+            lying_sequencer,
+            small,
+            routed,
+            restart,
+        } = options;
         let (small, lying_sequencer) = (small && !routed, lying_sequencer && !routed);
         let (liars, level) = match (routed, small) {
             (true, _) => (0, level.or(Some(2))),
@@ -346,7 +362,12 @@ impl World {
             faults.draw_hostile(seed);
         }
         let limits = if faults.hostile { hostile::LIMITS } else { limits };
-        let shape = shape_along(faults.level, faults.replicas, limits, if routed { SHRUNK } else { Routes::STANDARD });
+        let shape = shape_along(
+            faults.level,
+            faults.replicas,
+            limits,
+            if routed { SHRUNK } else { Routes::STANDARD },
+        );
         let mut nodes = Vec::new();
         for shard in &shape.shards {
             for replica in 0..shape.replicas {
@@ -356,7 +377,11 @@ impl World {
             }
         }
         let mut clients = clients::clients(&shape, &faults, &mut random);
-        let mut callers = if faults.call_every > 0 { callers::callers(&shape, faults.traders) } else { Vec::new() };
+        let mut callers = if faults.call_every > 0 {
+            callers::callers(&shape, faults.traders)
+        } else {
+            Vec::new()
+        };
         let rogue = faults.rogue.then(|| Rogue::draw(&shape, &mut random));
         if let Some(Rogue { shard, .. }) = rogue {
             nodes.iter_mut().for_each(|node| node.is_gone = node.id.shard == shard);
@@ -414,7 +439,8 @@ impl World {
     }
 
     fn prepare(&mut self) {
-        self.watch.clocks_stray = self.faults.wrong_clock + self.faults.leap > 0 || self.faults.liars > 0;
+        self.watch.clocks_stray =
+            self.faults.wrong_clock + self.faults.leap > 0 || self.faults.liars > 0;
         for node in 0..self.nodes.len() {
             let delay = self.random.below(100_000);
             self.at(delay, Event::Restart { node, life: 0 });
@@ -512,17 +538,22 @@ impl World {
         (self.now - START_US) as f64 / 1e6
     }
 
-    /// Runs with faults, then without until everything is done, and then without load until all windows are empty.
+    /// Runs with faults, then without until everything is done, and then without load until all
+    /// windows are empty.
     ///
     /// # Errors
-    /// The first broken invariant, or what has not come to its end [`PROGRESS_US`] after the end of faults.
+    /// The first broken invariant, or what has not come to its end [`PROGRESS_US`] after the end of
+    /// faults.
     pub fn run(&mut self) -> Result<(), Broken> {
         let mut settled = 0;
         while let Some(Reverse(entry)) = self.queue.pop() {
             self.now = entry.at;
             match entry.event {
-                Event::Burst { .. } | Event::Call { .. } | Event::Stray { .. } if self.idle_at.is_some() => {}
-                Event::Deliver { to, from, sender, message } => self.deliver(to, from, sender, message)?,
+                Event::Burst { .. } | Event::Call { .. } | Event::Stray { .. }
+                    if self.idle_at.is_some() => {}
+                Event::Deliver { to, from, sender, message } => {
+                    self.deliver(to, from, sender, message)?
+                }
                 Event::Submit { to, payment } => self.submit(to, *payment)?,
                 Event::Ran { node, job } => self.ran(node, &job)?,
                 Event::Tick { node } => self.tick(node)?,
@@ -553,7 +584,8 @@ impl World {
                     self.keeps_pace()?;
                     self.prune();
                     if let Some(idle_at) = self.idle_at {
-                        // A lock that wakes late may still pay an object, and set its program going.
+                        // A lock that wakes late may still pay an object, and set its program
+                        // going.
                         match (self.is_drained(idle_at)?, self.open_tasks()) {
                             (true, None) => return self.finish(),
                             (true, Some(what)) if self.now > idle_at + 4 * PROGRESS_US => {
@@ -563,14 +595,19 @@ impl World {
                         }
                     } else if self.calm {
                         let open = self.open();
-                        // Twice in a row: what is on its way in the first look must have nothing to say in the second.
+                        // Twice in a row: what is on its way in the first look must have nothing to
+                        // say in the second.
                         settled = if open.is_none() { settled + 1 } else { 0 };
                         // What an outage leaves behind may show only after some seconds.
                         if settled >= if self.faults.outage.is_some() { 6 } else { 2 } {
                             self.counts.settled_s = (self.now - self.end) / 1_000_000;
                             self.end_load();
                         }
-                        let allowed = if self.faults.fetches_slowly() { 4 * PROGRESS_US } else { PROGRESS_US };
+                        let allowed = if self.faults.fetches_slowly() {
+                            4 * PROGRESS_US
+                        } else {
+                            PROGRESS_US
+                        };
                         if let Some(what) = open.filter(|_| self.now > self.end + allowed) {
                             return Err(("progress", what));
                         }

@@ -3,8 +3,21 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 
-/// An amount in base units. Has no `+` or `-`: a sum that does not fit is an error at the place where it happens.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize, BorshDeserialize)]
+/// An amount in base units. Has no `+` or `-`: a sum that does not fit is an error at the place
+/// where it happens.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Default,
+    BorshSerialize,
+    BorshDeserialize,
+)]
 pub struct Amount(pub u64);
 
 impl Amount {
@@ -23,7 +36,8 @@ impl Amount {
         self.0.checked_sub(other.0).map(Amount)
     }
 
-    /// What is left of this balance after a payment of `amount` and its `fee`; `None` unless it covers both.
+    /// What is left of this balance after a payment of `amount` and its `fee`; `None` unless it
+    /// covers both.
     #[must_use]
     pub fn after_paying(self, amount: Amount, fee: Amount) -> Option<Amount> {
         self.checked_sub(amount)?.checked_sub(fee)

@@ -12,7 +12,8 @@ pub const MAX_BATCH_PAYMENTS: u16 = 1024;
 /// Longest Merkle path in a batch tree.
 pub const MAX_BATCH_PATH: usize = 10;
 
-/// What a gateway signs. Numbers have no gaps; two headers of one gateway with one number are evidence.
+/// What a gateway signs. Numbers have no gaps; two headers of one gateway with one number are
+/// evidence.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct BatchHeader {
     /// The network.
@@ -60,12 +61,13 @@ impl Batch {
     pub fn is_consistent(&self) -> bool {
         !self.payments.is_empty()
             && usize::from(self.header.count) == self.payments.len()
-            && root(&self.payments.iter().map(SignedPayment::leaf).collect::<Vec<_>>()) == self.header.root
+            && root(&self.payments.iter().map(SignedPayment::leaf).collect::<Vec<_>>())
+                == self.header.root
     }
 }
 
-/// Root of the binary tree over `leaves`: neighbours are paired level by level, an odd last one moves up unchanged.
-/// The count is part of the signed header, which makes the shape unambiguous.
+/// Root of the binary tree over `leaves`: neighbours are paired level by level, an odd last one
+/// moves up unchanged. The count is part of the signed header, which makes the shape unambiguous.
 #[must_use]
 pub fn root(leaves: &[Digest]) -> Digest {
     let mut level = leaves.to_vec();
@@ -125,7 +127,8 @@ impl BatchTree {
     }
 }
 
-/// Siblings from a leaf to the root, leaf side first; levels where the node has no sibling are left out.
+/// Siblings from a leaf to the root, leaf side first; levels where the node has no sibling are left
+/// out.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct BatchPath {
     /// Index of the leaf.
@@ -135,14 +138,15 @@ pub struct BatchPath {
 }
 
 impl BatchPath {
-    /// The path of leaf `index`; `None` beyond the end or for more leaves than a batch has. Cost: the whole tree.
+    /// The path of leaf `index`; `None` beyond the end or for more leaves than a batch has. Cost:
+    /// the whole tree.
     #[must_use]
     pub fn of(leaves: &[Digest], index: u16) -> Option<BatchPath> {
         BatchTree::of(leaves.to_vec())?.path(index)
     }
 
-    /// The root that `leaf` has under this path in a tree of `count` leaves; `None` if the path has not exactly the
-    /// length the shape asks for.
+    /// The root that `leaf` has under this path in a tree of `count` leaves; `None` if the path has
+    /// not exactly the length the shape asks for.
     #[must_use]
     pub fn root(&self, leaf: Digest, count: u16) -> Option<Digest> {
         if self.index >= count {
@@ -170,7 +174,8 @@ mod tests {
     #[test]
     fn every_path_leads_to_the_root_and_no_other_index_does() {
         for count in 1..=33u16 {
-            let leaves: Vec<Digest> = (0..count).map(|i| hash::hash(Domain::BatchLeaf, &i.to_le_bytes())).collect();
+            let leaves: Vec<Digest> =
+                (0..count).map(|i| hash::hash(Domain::BatchLeaf, &i.to_le_bytes())).collect();
             let root = root(&leaves);
             for index in 0..count {
                 let path = BatchPath::of(&leaves, index).unwrap();

@@ -4,8 +4,9 @@ use crate::codec::invalid;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io::{Read, Result, Write};
 
-/// A fixed number of bits, index 0 first. Encoded as the count (u16) and ⌈count / 8⌉ bytes, bit i in byte i / 8 at
-/// position i mod 8; spare bits are zero and anything else is refused, so equal sets have equal bytes.
+/// A fixed number of bits, index 0 first. Encoded as the count (u16) and ⌈count / 8⌉ bytes, bit i
+/// in byte i / 8 at position i mod 8; spare bits are zero and anything else is refused, so equal
+/// sets have equal bytes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Bitmap {
     count: u16,
@@ -41,7 +42,11 @@ impl Bitmap {
     #[must_use]
     #[inline]
     pub fn get(&self, index: u16) -> bool {
-        index < self.count && self.bytes.get(usize::from(index / 8)).is_some_and(|byte| byte >> (index % 8) & 1 == 1)
+        index < self.count
+            && self
+                .bytes
+                .get(usize::from(index / 8))
+                .is_some_and(|byte| byte >> (index % 8) & 1 == 1)
     }
 
     /// Sets bit `index`; beyond the end nothing happens.
@@ -63,7 +68,8 @@ impl Bitmap {
         }
     }
 
-    /// Sets every bit that `other` has; counts must agree, otherwise nothing happens and false is returned.
+    /// Sets every bit that `other` has; counts must agree, otherwise nothing happens and false is
+    /// returned.
     pub fn join(&mut self, other: &Bitmap) -> bool {
         if self.count != other.count {
             return false;
@@ -76,10 +82,14 @@ impl Bitmap {
 
     /// The bits set in at least `quorum` of `maps`; maps of another count have no say.
     ///
-    /// Cost: one pass over the bytes of each map, whatever the number of bits: the counts of eight positions are kept as
-    /// five bit planes, enough for 31 maps.
+    /// Cost: one pass over the bytes of each map, whatever the number of bits: the counts of eight
+    /// positions are kept as five bit planes, enough for 31 maps.
     #[must_use]
-    pub fn at_least<'a>(count: u16, quorum: usize, maps: impl Iterator<Item = &'a Bitmap>) -> Bitmap {
+    pub fn at_least<'a>(
+        count: u16,
+        quorum: usize,
+        maps: impl Iterator<Item = &'a Bitmap>,
+    ) -> Bitmap {
         let mut planes: Vec<[u8; 5]> = vec![[0; 5]; usize::from(count).div_ceil(8)];
         for map in maps.filter(|map| map.count == count).take(31) {
             for (plane, byte) in planes.iter_mut().zip(&map.bytes) {
@@ -113,7 +123,8 @@ impl Bitmap {
         Bitmap { count, bytes }
     }
 
-    /// The bits set here and not in `other`; those of a map of another count are all taken as unset.
+    /// The bits set here and not in `other`; those of a map of another count are all taken as
+    /// unset.
     #[must_use]
     pub fn without(&self, other: &Bitmap) -> Bitmap {
         if self.count != other.count {
@@ -212,16 +223,27 @@ mod tests {
     fn counting_by_planes_is_counting_bit_by_bit() {
         for (count, maps) in [(1u16, 3u16), (9, 3), (64, 9), (1023, 27), (1024, 31), (0, 2)] {
             let seen: Vec<Bitmap> = (0..maps)
-                .map(|m| Bitmap::from_fn(count, |i| (i.wrapping_mul(7919) ^ m.wrapping_mul(31)) % 3 == 0))
+                .map(|m| {
+                    Bitmap::from_fn(count, |i| (i.wrapping_mul(7919) ^ m.wrapping_mul(31)) % 3 == 0)
+                })
                 .collect();
             for quorum in [0usize, 1, 2, 7, 19, 31, 32] {
-                let want = Bitmap::from_fn(count, |i| seen.iter().filter(|map| map.get(i)).count() >= quorum);
-                assert_eq!(Bitmap::at_least(count, quorum, seen.iter()), want, "{count} {maps} {quorum}");
+                let want = Bitmap::from_fn(count, |i| {
+                    seen.iter().filter(|map| map.get(i)).count() >= quorum
+                });
+                assert_eq!(
+                    Bitmap::at_least(count, quorum, seen.iter()),
+                    want,
+                    "{count} {maps} {quorum}"
+                );
             }
             let [a, b, ..] = seen.as_slice() else { panic!() };
             assert_eq!(a.without(b), Bitmap::from_fn(count, |i| a.get(i) && !b.get(i)));
             assert_eq!(a.both(b), Bitmap::from_fn(count, |i| a.get(i) && b.get(i)));
-            assert_eq!(a.iter().collect::<Vec<_>>(), (0..count).filter(|i| a.get(*i)).collect::<Vec<_>>());
+            assert_eq!(
+                a.iter().collect::<Vec<_>>(),
+                (0..count).filter(|i| a.get(*i)).collect::<Vec<_>>()
+            );
         }
     }
 

@@ -1,7 +1,8 @@
 //! What a proof says about a triangle of shards.
 //!
-//! A claim is about the triangle *since genesis*: each header under its root is signed by a committee that descends from the headers under
-//! its origin, and the sums are those of these headers. So provers share no state, and a triangle that has not changed keeps its proof.
+//! A claim is about the triangle *since genesis*: each header under its root is signed by a
+//! committee that descends from the headers under its origin, and the sums are those of these
+//! headers. So provers share no state, and a triangle that has not changed keeps its proof.
 //!
 //! A proof has one public input, [`Claim::hash`]:
 //!
@@ -9,8 +10,8 @@
 //! Poseidon("smt claim", keys, origin, root, PoseidonMany(balanced, money, oldest time, sum of epochs, flows))
 //! ```
 //!
-//! The origin fixes the triangle's place, its height and its network. [`Claim::of_headers`] computes the sums of the circuit `Step`, and
-//! [`Claim::join`] those of `Join`.
+//! The origin fixes the triangle's place, its height and its network. [`Claim::of_headers`]
+//! computes the sums of the circuit `Step`, and [`Claim::join`] those of `Join`.
 
 mod tiling;
 
@@ -37,7 +38,8 @@ pub struct Claim {
     pub origin: Field,
     /// Root over its headers now, without padding.
     pub root: Field,
-    /// Whether the sums inside the triangle were checked. If not, the proof only serves as the predecessor of another `Step`.
+    /// Whether the sums inside the triangle were checked. If not, the proof only serves as the
+    /// predecessor of another `Step`.
     pub balanced: bool,
     /// The balances in the triangle, and the money in flight between its shards.
     pub money: u128,
@@ -52,7 +54,8 @@ pub struct Claim {
 /// A claim with its proof.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct TriangleProof {
-    /// The triangle. The proof binds it only through the claim's origin, which a reader must compare with genesis.
+    /// The triangle. The proof binds it only through the claim's origin, which a reader must
+    /// compare with genesis.
     pub triangle: ShardAddress,
     /// What is proven.
     pub claim: Claim,
@@ -67,7 +70,8 @@ pub enum ClaimError {
     /// The headers are not those of one `Step`.
     #[error("the headers are not those of one triangle's shards, in order")]
     Shards,
-    /// The cut has the receiver's header, and too old a header of the sender. Or a committee has made money.
+    /// The cut has the receiver's header, and too old a header of the sender. Or a committee has
+    /// made money.
     #[error("a triangle has received more from its sibling than the sibling has sent")]
     Early,
     /// A part of a `Join` was proven without its sums.
@@ -91,13 +95,20 @@ impl Claim {
     ) -> Result<Claim, ClaimError> {
         let triangle = headers.first().and_then(|first| first.shard.prefix(tiling.step_level()));
         let shards = tiling.shards(triangle.ok_or(ClaimError::Shards)?);
-        let has_levels = |header: &SnapshotHeader| header.levels.levels.len() == usize::from(tiling.level());
-        if !shards.eq(headers.iter().map(|header| header.shard)) || !headers.iter().all(has_levels) {
+        let has_levels =
+            |header: &SnapshotHeader| header.levels.levels.len() == usize::from(tiling.level());
+        if !shards.eq(headers.iter().map(|header| header.shard)) || !headers.iter().all(has_levels)
+        {
             return Err(ClaimError::Shards);
         }
         let mut row: Vec<Sums> = headers.iter().map(Sums::of_header).collect();
         while row.len() > 1 {
-            row = row.as_chunks().0.iter().map(|parts| Sums::join(parts, balanced)).collect::<Result<_, _>>()?;
+            row = row
+                .as_chunks()
+                .0
+                .iter()
+                .map(|parts| Sums::join(parts, balanced))
+                .collect::<Result<_, _>>()?;
         }
         let (sums, root) = row.pop().zip(root_over(headers)).ok_or(ClaimError::Shards)?;
         Ok(sums.into_claim(origin, root, balanced))
@@ -122,8 +133,9 @@ impl Claim {
         outside.levels.len() <= JOIN_LEVELS_MAX && self.flows == outside.flows()
     }
 
-    /// Whether the triangle's money is what it had at genesis, plus what it has received, less what it has sent. No circuit checks this. If
-    /// it fails, a committee in the triangle has made or destroyed money.
+    /// Whether the triangle's money is what it had at genesis, plus what it has received, less what
+    /// it has sent. No circuit checks this. If it fails, a committee in the triangle has made or
+    /// destroyed money.
     #[must_use]
     pub fn conserves(&self, genesis_supply: u128) -> bool {
         let flows = || self.flows.iter().flatten();
@@ -132,17 +144,20 @@ impl Claim {
         self.balanced && accounted.is_some() && accounted == acquired
     }
 
-    /// Whether a light client accepts it for the network that began with this root and supply: no money was made or lost, and none was
-    /// exchanged with the outside.
+    /// Whether a light client accepts it for the network that began with this root and supply: no
+    /// money was made or lost, and none was exchanged with the outside.
     #[must_use]
     pub fn is_global(&self, genesis_root: &Field, supply: Amount) -> bool {
-        self.origin == *genesis_root && self.conserves(supply.0.into()) && self.has_flows(&SierpinskiClock::default())
+        self.origin == *genesis_root
+            && self.conserves(supply.0.into())
+            && self.has_flows(&SierpinskiClock::default())
     }
 
     /// The hash of all fields but the two roots.
     #[must_use]
     pub fn hash_of_sums(&self) -> Field {
-        let sums = [self.balanced.into(), self.money, self.oldest_us.into(), self.epochs].map(Field::from_u128);
+        let sums = [self.balanced.into(), self.money, self.oldest_us.into(), self.epochs]
+            .map(Field::from_u128);
         poseidon_many(&[&sums[..], &flow_fields(&self.flows)].concat())
     }
 
@@ -173,7 +188,12 @@ impl Sums {
     }
 
     fn of_claim(claim: &Claim) -> Sums {
-        Sums { money: claim.money, oldest_us: claim.oldest_us, epochs: claim.epochs, flows: resized(&claim.flows) }
+        Sums {
+            money: claim.money,
+            oldest_us: claim.oldest_us,
+            epochs: claim.epochs,
+            flows: resized(&claim.flows),
+        }
     }
 
     fn into_claim(self, origin: Field, root: Field, balanced: bool) -> Claim {
@@ -181,14 +201,17 @@ impl Sums {
         Claim { origin, root, balanced, money, oldest_us, epochs, flows: resized(&flows) }
     }
 
-    /// The flows of the nearest level end here, and the others move one level down. Unless `balanced`, nothing counts as received.
+    /// The flows of the nearest level end here, and the others move one level down. Unless
+    /// `balanced`, nothing counts as received.
     fn join(parts: &[Sums; 3], balanced: bool) -> Result<Sums, ClaimError> {
         let mut all = Sums { money: 0, oldest_us: u64::MAX, epochs: 0, flows: Default::default() };
         for part in parts {
             add(&mut all.money, part.money)?;
             add(&mut all.epochs, part.epochs)?;
             all.oldest_us = all.oldest_us.min(part.oldest_us);
-            for (sum, flow) in all.flows.iter_mut().flatten().zip(part.flows.iter().skip(1).flatten()) {
+            for (sum, flow) in
+                all.flows.iter_mut().flatten().zip(part.flows.iter().skip(1).flatten())
+            {
                 add(&mut sum.sent, flow.sent)?;
                 add(&mut sum.received, flow.received)?;
             }

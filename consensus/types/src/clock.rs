@@ -1,17 +1,19 @@
 //! Three clocks: Lamport time, the dense timestamp, and the Sierpinski vector clock.
 //!
-//! None of them reads a wall clock: the caller passes microseconds since the Unix epoch. The bounds below keep a faulty replica from pushing
-//! the clocks of others to their end.
+//! None of them reads a wall clock: the caller passes microseconds since the Unix epoch. The bounds
+//! below keep a faulty replica from pushing the clocks of others to their end.
 
 use crate::ShardAddress;
 use crate::codec::invalid;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io::Read;
 
-/// How far ahead of the wall clock a stamp may be and still be accepted, and how far the clocks of two replicas may differ, in microseconds.
+/// How far ahead of the wall clock a stamp may be and still be accepted, and how far the clocks of
+/// two replicas may differ, in microseconds.
 pub const MAX_DRIFT_US: u64 = 5_000_000;
 
-/// The latest time of a dense timestamp, in microseconds: the year 294,000 or so. Above it there is room to count further.
+/// The latest time of a dense timestamp, in microseconds: the year 294,000 or so. Above it there is
+/// room to count further.
 pub const MAX_TIME_US: u64 = u64::MAX >> 1;
 
 /// Why a clock did not move.
@@ -35,7 +37,19 @@ pub enum ClockError {
 }
 
 /// Lamport time: a → b implies L(a) < L(b).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize, BorshDeserialize)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Default,
+    BorshSerialize,
+    BorshDeserialize,
+)]
 pub struct Lamport(pub u64);
 
 impl Lamport {
@@ -48,7 +62,8 @@ impl Lamport {
     }
 }
 
-/// D, the dense timestamp: unique over the network, totally ordered (field by field), and consistent with causality.
+/// D, the dense timestamp: unique over the network, totally ordered (field by field), and
+/// consistent with causality.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize)]
 pub struct DenseTime {
     /// Hybrid time, microseconds since the Unix epoch; at most [`MAX_TIME_US`].
@@ -81,9 +96,9 @@ impl BorshDeserialize for DenseTime {
 
 /// Makes dense timestamps (a hybrid logical clock: Kulkarni et al. 2014).
 ///
-/// Keeps the highest timestamp that it has made or resumed from, and stamps above it: at the wall clock if that is higher, else
-/// at the same microsecond with the next counter, else (if a replica that sorts above us stamped that microsecond) at
-/// the next one.
+/// Keeps the highest timestamp that it has made or resumed from, and stamps above it: at the wall
+/// clock if that is higher, else at the same microsecond with the next counter, else (if a replica
+/// that sorts above us stamped that microsecond) at the next one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HybridClock {
     shard: u32,
@@ -109,7 +124,8 @@ impl HybridClock {
         self.floor
     }
 
-    /// A new timestamp, above all others so far. `now_us`: the wall clock, microseconds since the Unix epoch.
+    /// A new timestamp, above all others so far. `now_us`: the wall clock, microseconds since the
+    /// Unix epoch.
     pub fn stamp(&mut self, now_us: u64) -> DenseTime {
         let time_us = now_us.min(MAX_TIME_US).max(self.floor.time_us);
         let mut stamp = DenseTime { time_us, shard: self.shard, replica: self.replica, counter: 0 };
@@ -154,13 +170,15 @@ pub struct Flow {
     pub received: u128,
 }
 
-/// Flows per level above a triangle, the nearest first, and per sibling. Levels that the network lacks are zero.
+/// Flows per level above a triangle, the nearest first, and per sibling. Levels that the network
+/// lacks are zero.
 pub type Flows<const LEVELS: usize> = [[Flow; 2]; LEVELS];
 
-/// V, a shard's vector clock in 2·h entries: per ancestor level 1..=h (the first item is level 1, the root's children)
-/// and each of the two sibling triangles there, in order of their words.
+/// V, a shard's vector clock in 2·h entries: per ancestor level 1..=h (the first item is level 1,
+/// the root's children) and each of the two sibling triangles there, in order of their words.
 ///
-/// Another shard is entered where the words part: at level (common trits + 1), in the sibling that holds it.
+/// Another shard is entered where the words part: at level (common trits + 1), in the sibling that
+/// holds it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, BorshSerialize)]
 pub struct SierpinskiClock {
     /// Level 1 first; at most 9.
@@ -171,11 +189,13 @@ impl SierpinskiClock {
     /// The clock of a shard of `level` (at most 9) at genesis.
     #[must_use]
     pub fn new(level: u8) -> SierpinskiClock {
-        SierpinskiClock { levels: vec![Default::default(); usize::from(level.min(ShardAddress::MAX_LEVEL))] }
+        SierpinskiClock {
+            levels: vec![Default::default(); usize::from(level.min(ShardAddress::MAX_LEVEL))],
+        }
     }
 
-    /// Where `other` is entered in the clock of `own`: the level's index in `levels`, and which of the two siblings.
-    /// `None` for words of different length and for `own` itself.
+    /// Where `other` is entered in the clock of `own`: the level's index in `levels`, and which of
+    /// the two siblings. `None` for words of different length and for `own` itself.
     #[must_use]
     pub fn position(own: &ShardAddress, other: &ShardAddress) -> Option<(usize, usize)> {
         if own.level() != other.level() {
@@ -183,7 +203,8 @@ impl SierpinskiClock {
         }
         let parting = (0..own.level()).find(|i| own.trit(*i) != other.trit(*i))?;
         let (ours, theirs) = (own.trit(parting)?, other.trit(parting)?);
-        // The siblings are the trits without `ours`: `theirs` is the second iff the one left over is below it.
+        // The siblings are the trits without `ours`: `theirs` is the second iff the one left over
+        // is below it.
         let left_over = 3u8.checked_sub(ours)?.checked_sub(theirs)?;
         let second = left_over < theirs;
         Some((usize::from(parting), usize::from(second)))
@@ -193,8 +214,13 @@ impl SierpinskiClock {
     ///
     /// # Errors
     /// [`ClockError::Levels`] if the words and this clock do not fit.
-    pub fn entry_mut(&mut self, own: &ShardAddress, other: &ShardAddress) -> Result<&mut LevelEntry, ClockError> {
-        let error = ClockError::Levels { own: self.levels.len(), other: usize::from(other.level()) };
+    pub fn entry_mut(
+        &mut self,
+        own: &ShardAddress,
+        other: &ShardAddress,
+    ) -> Result<&mut LevelEntry, ClockError> {
+        let error =
+            ClockError::Levels { own: self.levels.len(), other: usize::from(other.level()) };
         if self.levels.len() != usize::from(own.level()) {
             return Err(error);
         }
@@ -206,13 +232,19 @@ impl SierpinskiClock {
     ///
     /// # Errors
     /// [`ClockError::Levels`], [`ClockError::ValueEnd`]; the clock is then unchanged.
-    pub fn send(&mut self, own: &ShardAddress, to: &ShardAddress, value: u128) -> Result<(), ClockError> {
+    pub fn send(
+        &mut self,
+        own: &ShardAddress,
+        to: &ShardAddress,
+        value: u128,
+    ) -> Result<(), ClockError> {
         let entry = self.entry_mut(own, to)?;
         entry.sent = entry.sent.checked_add(value).ok_or(ClockError::ValueEnd)?;
         Ok(())
     }
 
-    /// Counts `value` base units received by `own` from `from`, by consuming its epochs up to `epoch`.
+    /// Counts `value` base units received by `own` from `from`, by consuming its epochs up to
+    /// `epoch`.
     ///
     /// # Errors
     /// [`ClockError::Levels`], [`ClockError::ValueEnd`]; the clock is then unchanged.
@@ -237,7 +269,8 @@ impl SierpinskiClock {
         std::array::from_fn(|_| levels.next().unwrap_or_default().map(flow))
     }
 
-    /// Whether no component is above `other`'s: the partial order. Clocks of different heights are not comparable.
+    /// Whether no component is above `other`'s: the partial order. Clocks of different heights are
+    /// not comparable.
     #[must_use]
     pub fn le(&self, other: &SierpinskiClock) -> bool {
         self.levels.len() == other.levels.len()

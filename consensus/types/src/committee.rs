@@ -9,7 +9,8 @@ use crate::codec::Bounded;
 use crate::crypto::{Field, poseidon, poseidon_many};
 use crate::hash::{self, Digest, Domain};
 use crate::{
-    Canonical, Epoch, JubPublicKey, JubSignature, NetworkId, PublicKey, ReplicaIndex, ShardAddress, Signature,
+    Canonical, Epoch, JubPublicKey, JubSignature, NetworkId, PublicKey, ReplicaIndex, ShardAddress,
+    Signature,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 
@@ -38,7 +39,10 @@ impl ReplicaKeys {
 
     /// Makes the record from the two secrets.
     #[must_use]
-    pub fn prove(ed25519: &crate::crypto::SecretKey, jub: &crate::crypto::JubSecretKey) -> ReplicaKeys {
+    pub fn prove(
+        ed25519: &crate::crypto::SecretKey,
+        jub: &crate::crypto::JubSecretKey,
+    ) -> ReplicaKeys {
         let digest = Self::possession_digest(&ed25519.public(), &jub.public());
         ReplicaKeys {
             ed25519: ed25519.public(),
@@ -96,15 +100,19 @@ impl Committee {
     ///
     /// # Errors
     /// [`CommitteeError`] naming the first fault.
-    pub fn new(network: NetworkId, shard: ShardAddress, replicas: Vec<ReplicaKeys>) -> Result<Self, CommitteeError> {
+    pub fn new(
+        network: NetworkId,
+        shard: ShardAddress,
+        replicas: Vec<ReplicaKeys>,
+    ) -> Result<Self, CommitteeError> {
         if let Some(index) = replicas.iter().position(|keys| !keys.are_possessed()) {
             return Err(CommitteeError::NotPossessed(index));
         }
         Self::assume_possessed(network, shard, replicas)
     }
 
-    /// Like [`Committee::new`] without the possession check: for the simulator, whose signatures are a stand-in, and
-    /// for a genesis whose possession has been checked already.
+    /// Like [`Committee::new`] without the possession check: for the simulator, whose signatures
+    /// are a stand-in, and for a genesis whose possession has been checked already.
     ///
     /// # Errors
     /// [`CommitteeError`] for a wrong size or a repeated key.
@@ -116,7 +124,8 @@ impl Committee {
         Self::from_epoch(network, shard, Epoch(0), replicas)
     }
 
-    /// A committee that signs from epoch `since` on. The quorum that appointed it has checked possession.
+    /// A committee that signs from epoch `since` on. The quorum that appointed it has checked
+    /// possession.
     pub(crate) fn from_epoch(
         network: NetworkId,
         shard: ShardAddress,
@@ -129,8 +138,10 @@ impl Committee {
         }
         let replicas = Bounded::new(replicas).map_err(|_| CommitteeError::Size(size))?;
         for (i, a) in replicas.iter().enumerate() {
-            if let Some(j) =
-                replicas.iter().skip(i.saturating_add(1)).position(|b| a.ed25519 == b.ed25519 || a.jub == b.jub)
+            if let Some(j) = replicas
+                .iter()
+                .skip(i.saturating_add(1))
+                .position(|b| a.ed25519 == b.ed25519 || a.jub == b.jub)
             {
                 return Err(CommitteeError::Repeated(i, i.saturating_add(j).saturating_add(1)));
             }
@@ -179,8 +190,9 @@ impl Committee {
         self.digest
     }
 
-    /// What snapshot headers name: Poseidon over the digest (two halves), then x and y of each replica's BabyJubJub key in committee order.
-    /// A circuit opens it to the keys under which it checks signatures.
+    /// What snapshot headers name: Poseidon over the digest (two halves), then x and y of each
+    /// replica's BabyJubJub key in committee order. A circuit opens it to the keys under which it
+    /// checks signatures.
     #[must_use]
     pub fn element(&self) -> Field {
         self.element
@@ -198,7 +210,8 @@ impl Committee {
         quorum(self.size())
     }
 
-    /// How many members may lie without harm: none of three, which are taken to fail only by crashing.
+    /// How many members may lie without harm: none of three, which are taken to fail only by
+    /// crashing.
     #[must_use]
     pub fn liars(&self) -> usize {
         if self.size() <= 3 { 0 } else { self.size().saturating_sub(self.quorum()) }
@@ -230,12 +243,14 @@ impl Committee {
     }
 }
 
-/// See [`Committee::element`]. A key that is no point of the curve enters as (0, 0). That is no point either, so nothing can be signed under
-/// it; genesis refuses such keys.
+/// See [`Committee::element`]. A key that is no point of the curve enters as (0, 0). That is no
+/// point either, so nothing can be signed under it; genesis refuses such keys.
 fn element(digest: &Digest, replicas: &[ReplicaKeys]) -> Field {
     let (high, low) = Field::from_digest_halves(digest);
     let points = replicas.iter().map(|keys| keys.jub.coordinates().unwrap_or_default());
-    poseidon_many(&[high, low].into_iter().chain(points.flat_map(|(x, y)| [x, y])).collect::<Vec<_>>())
+    poseidon_many(
+        &[high, low].into_iter().chain(points.flat_map(|(x, y)| [x, y])).collect::<Vec<_>>(),
+    )
 }
 
 /// The quorum of a committee of `size`: 2 for 3, ⌊2n/3⌋ + 1 from 4 on.

@@ -1,6 +1,7 @@
 //! Credits: money and messages on their way to another shard, or to or from a shared object.
 //!
-//! A credit with a memo for an object is a *message*. It gets exactly one *reply*, which has the answer, or the refusal and the money.
+//! A credit with a memo for an object is a *message*. It gets exactly one *reply*, which has the
+//! answer, or the refusal and the money.
 
 mod bundle;
 mod parcel;
@@ -25,12 +26,14 @@ pub const MAX_FAILURE_BYTES: usize = 512;
 pub enum Content {
     /// The memo of a payment, which may be a call. Tag 0.
     Memo(Memo),
-    /// The reply to a message that has taken effect, with its method's answer. Only the registry adds money to it. Tag 1.
+    /// The reply to a message that has taken effect, with its method's answer. Only the registry
+    /// adds money to it. Tag 1.
     Answer(Bounded<u8, MAX_SENT_BYTES>),
-    /// The reply to a message that has had no effect, with a word for programs and a text for people, in UTF-8. It carries the whole amount
-    /// back. Tag 2.
+    /// The reply to a message that has had no effect, with a word for programs and a text for
+    /// people, in UTF-8. It carries the whole amount back. Tag 2.
     Refusal(Bounded<u8, { MAX_FAILURE_BYTES / 4 }>, Bounded<u8, MAX_FAILURE_BYTES>),
-    /// A call without money whose sender has declared its gas, and paid that as postage. The history never has one. Tag 3.
+    /// A call without money whose sender has declared its gas, and paid that as postage. The
+    /// history never has one. Tag 3.
     Declared(u64, Memo),
 }
 
@@ -48,8 +51,9 @@ impl Default for Content {
     }
 }
 
-/// One credit. It keeps its bytes on its whole way, and gets a number in each channel that it passes: 0, 1, 2, and so on. Within a cut, signed
-/// payments come first, in (payer, seq) order. Those of objects follow in the order of the log, then the credits that the cut passes on, and
+/// One credit. It keeps its bytes on its whole way, and gets a number in each channel that it
+/// passes: 0, 1, 2, and so on. Within a cut, signed payments come first, in (payer, seq) order.
+/// Those of objects follow in the order of the log, then the credits that the cut passes on, and
 /// then the replies to what the cut itself refuses.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Credit {
@@ -73,17 +77,33 @@ impl Credit {
     pub fn of_payment(payment: &Payment) -> Credit {
         let Payment { seq, payee, amount, .. } = *payment;
         let content = Content::Memo(payment.memo.clone());
-        Credit { payer: payment.payer.address(), seq, payment: payment.id(), payee, amount, content }
+        Credit {
+            payer: payment.payer.address(),
+            seq,
+            payment: payment.id(),
+            payee,
+            amount,
+            content,
+        }
     }
 
-    /// The fees of a cut, as a credit from the fee account to itself. Its id is that of no object's message, because the account is a key's.
+    /// The fees of a cut, as a credit from the fee account to itself. Its id is that of no object's
+    /// message, because the account is a key's.
     #[must_use]
     pub fn of_fees(account: Address, epoch: Epoch, amount: Amount) -> Credit {
         let (seq, content) = (Seq(epoch.0), Content::default());
-        Credit { payer: account, seq, payment: PaymentId::of_message(&account, seq), payee: account, amount, content }
+        Credit {
+            payer: account,
+            seq,
+            payment: PaymentId::of_message(&account, seq),
+            payee: account,
+            amount,
+            content,
+        }
     }
 
-    /// Whether it holds the fees of a cut of `shard`. No other credit in the history of a shard is paid by one of its keys.
+    /// Whether it holds the fees of a cut of `shard`. No other credit in the history of a shard is
+    /// paid by one of its keys.
     #[must_use]
     pub fn is_fees_of(&self, shard: crate::ShardAddress) -> bool {
         shard.contains(&self.payer) && !self.payer.is_object()
@@ -92,7 +112,11 @@ impl Credit {
     /// Its memo; `None` for a reply.
     #[must_use]
     pub fn memo(&self) -> Option<&[u8]> {
-        if let Content::Memo(memo) | Content::Declared(_, memo) = &self.content { Some(memo) } else { None }
+        if let Content::Memo(memo) | Content::Declared(_, memo) = &self.content {
+            Some(memo)
+        } else {
+            None
+        }
     }
 
     /// The method that it calls, and the arguments.
@@ -101,7 +125,8 @@ impl Credit {
         self.memo().filter(|_| self.payee.is_object()).and_then(read_call)
     }
 
-    /// What a reply reports: the answer, or the kind and the text of the refusal. `None` if this is no reply.
+    /// What a reply reports: the answer, or the kind and the text of the refusal. `None` if this is
+    /// no reply.
     #[must_use]
     pub fn outcome(&self) -> Option<Result<&[u8], (String, String)>> {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
@@ -124,25 +149,29 @@ impl Credit {
         self.amount != Amount::ZERO
     }
 
-    /// Whether it has to reach its payee. A reply without money to a key does not: the key finds it in the history of the object's shard.
+    /// Whether it has to reach its payee. A reply without money to a key does not: the key finds it
+    /// in the history of the object's shard.
     #[must_use]
     pub fn travels(&self) -> bool {
         self.has_money() || self.payee.is_object()
     }
 
-    /// Whether the history has a leaf for it. What objects tell each other without money has none, because anybody may ask for a receipt.
+    /// Whether the history has a leaf for it. What objects tell each other without money has none,
+    /// because anybody may ask for a receipt.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
         self.has_money() || !self.payee.is_object()
     }
 
-    /// What its sender pays beside the amount, where a payment costs `fee`. Replies, and messages without money, are free.
+    /// What its sender pays beside the amount, where a payment costs `fee`. Replies, and messages
+    /// without money, are free.
     #[must_use]
     pub fn fee(&self, fee: Amount) -> Amount {
         if self.has_money() && !self.is_reply() { fee } else { Amount::ZERO }
     }
 
-    /// The gas that has been paid for the run of this message, by its fee or as postage. It also bounds the run's fuel, on all networks.
+    /// The gas that has been paid for the run of this message, by its fee or as postage. It also
+    /// bounds the run's fuel, on all networks.
     #[must_use]
     pub fn gas(&self) -> u64 {
         match self.content {
@@ -159,15 +188,27 @@ impl Credit {
             Some(memo) if self.has_money() => {
                 matches!(self.content, Content::Memo(_)) && is_memo_for(&self.payee, memo)
             }
-            Some(_) => self.payer.is_object() && self.call().is_some() && DECLARED_GAS.contains(&self.gas()),
+            Some(_) => {
+                self.payer.is_object()
+                    && self.call().is_some()
+                    && DECLARED_GAS.contains(&self.gas())
+            }
             None => self.payer.is_object() && self.travels(),
         }
     }
 
-    /// The reply to this message. Its id follows from the message's, so the payee needs no counter, and need not even exist.
+    /// The reply to this message. Its id follows from the message's, so the payee needs no counter,
+    /// and need not even exist.
     #[must_use]
     pub fn reply(&self, amount: Amount, content: Content) -> Credit {
-        Credit { payer: self.payee, seq: self.seq, payment: self.payment.reply(), payee: self.payer, amount, content }
+        Credit {
+            payer: self.payee,
+            seq: self.seq,
+            payment: self.payment.reply(),
+            payee: self.payer,
+            amount,
+            content,
+        }
     }
 
     /// The reply that refuses this message, and takes its money back.

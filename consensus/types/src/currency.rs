@@ -1,4 +1,5 @@
-//! The name and decimals of a network's money. They only affect how amounts are shown: the protocol counts base units.
+//! The name and decimals of a network's money. They only affect how amounts are shown: the protocol
+//! counts base units.
 
 use crate::Bounded;
 use crate::codec::invalid;
@@ -12,9 +13,11 @@ const NAME_MAX: usize = 12;
 /// Most decimals. With more, not even two whole coins would fit into an amount.
 const DECIMALS_MAX: u8 = 18;
 
-const RULE: &str = "a currency is NAME:DECIMALS, such as GOLD:6, with 1 to 12 ASCII letters and 0 to 18 decimals";
+const RULE: &str =
+    "a currency is NAME:DECIMALS, such as GOLD:6, with 1 to 12 ASCII letters and 0 to 18 decimals";
 
-/// The name and decimals of a network's money. Its text is `NAME:DECIMALS`, and its bytes are the name and the decimals.
+/// The name and decimals of a network's money. Its text is `NAME:DECIMALS`, and its bytes are the
+/// name and the decimals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Currency {
     /// Padded with zeros.
@@ -27,7 +30,9 @@ impl Currency {
     fn new(letters: &[u8], decimals: u8) -> Option<Currency> {
         let mut name = [0; NAME_MAX];
         name.get_mut(..letters.len())?.copy_from_slice(letters);
-        let is_valid = !letters.is_empty() && letters.iter().all(u8::is_ascii_alphabetic) && decimals <= DECIMALS_MAX;
+        let is_valid = !letters.is_empty()
+            && letters.iter().all(u8::is_ascii_alphabetic)
+            && decimals <= DECIMALS_MAX;
         is_valid.then_some(Currency { name, decimals })
     }
 
@@ -49,7 +54,11 @@ impl FromStr for Currency {
 
     fn from_str(text: &str) -> Result<Currency, &'static str> {
         let (name, decimals) = text.split_once(':').ok_or(RULE)?;
-        decimals.parse().ok().and_then(|decimals| Currency::new(name.as_bytes(), decimals)).ok_or(RULE)
+        decimals
+            .parse()
+            .ok()
+            .and_then(|decimals| Currency::new(name.as_bytes(), decimals))
+            .ok_or(RULE)
     }
 }
 
@@ -81,7 +90,18 @@ mod tests {
         for good in ["GOLD:6", "x:0", "TwelveLetter:18"] {
             assert_eq!(good.parse::<Currency>().unwrap().to_string(), good);
         }
-        for bad in ["", "GOLD", ":6", "GOLD:19", "GOLD:-1", "00:2", "A B:2", "A\0:2", "Ö:2", "ThirteenChars:2"] {
+        for bad in [
+            "",
+            "GOLD",
+            ":6",
+            "GOLD:19",
+            "GOLD:-1",
+            "00:2",
+            "A B:2",
+            "A\0:2",
+            "Ö:2",
+            "ThirteenChars:2",
+        ] {
             assert_eq!(bad.parse::<Currency>(), Err(RULE), "{bad:?}");
         }
     }

@@ -6,7 +6,10 @@ use crate::hash::{self, Digest, Domain};
 use crate::report::{BatchBits, MAX_CONTESTED, MAX_CUT_BATCHES, MAX_SOURCES, Report, SourceCount};
 use crate::seat::Reconfiguration;
 use crate::signer::Checker;
-use crate::{DenseTime, Epoch, Lamport, LogHead, NetworkId, ReplicaIndex, ShardAddress, Signature, Slot, View};
+use crate::{
+    DenseTime, Epoch, Lamport, LogHead, NetworkId, ReplicaIndex, ShardAddress, Signature, Slot,
+    View,
+};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 pub use crate::ids::Phase;
@@ -78,7 +81,10 @@ impl CutVote {
     /// What the voter signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
-        hash::hash_of(Domain::CutVote, &(self.committee, self.epoch, self.view, self.phase, self.value, self.replica))
+        hash::hash_of(
+            Domain::CutVote,
+            &(self.committee, self.epoch, self.view, self.phase, self.value, self.replica),
+        )
     }
 }
 
@@ -113,10 +119,13 @@ impl PhaseCertificate {
         })
     }
 
-    /// Whether each vote is signed by its voter in `committee`. Cost: a signature check a vote, in one batch.
+    /// Whether each vote is signed by its voter in `committee`. Cost: a signature check a vote, in
+    /// one batch.
     #[must_use]
     pub fn is_signed(&self, committee: &Committee, checker: &dyn Checker) -> bool {
-        let item = |vote: CutVote| Some((committee.keys(vote.replica)?.ed25519, vote.digest(), vote.signature));
+        let item = |vote: CutVote| {
+            Some((committee.keys(vote.replica)?.ed25519, vote.digest(), vote.signature))
+        };
         let items: Option<Vec<_>> = self.votes().map(item).collect();
         self.committee == committee.digest() && items.is_some_and(|items| checker.check_all(&items))
     }
@@ -128,7 +137,8 @@ impl PhaseCertificate {
     }
 }
 
-/// A replica's promise to leave all views below `view`, with the highest value it knows to be prepared.
+/// A replica's promise to leave all views below `view`, with the highest value it knows to be
+/// prepared.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ViewChange {
     /// Digest of the committee.
@@ -149,7 +159,10 @@ impl ViewChange {
     /// What the replica signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
-        hash::hash_of(Domain::ViewChange, &(self.committee, self.epoch, self.view, &self.prepared, self.replica))
+        hash::hash_of(
+            Domain::ViewChange,
+            &(self.committee, self.epoch, self.view, &self.prepared, self.replica),
+        )
     }
 }
 
@@ -178,7 +191,10 @@ impl Proposal {
     /// What the proposer signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
-        hash::hash_of(Domain::Proposal, &(self.committee, self.epoch, self.view, self.value.digest(), self.replica))
+        hash::hash_of(
+            Domain::Proposal,
+            &(self.committee, self.epoch, self.view, self.value.digest(), self.replica),
+        )
     }
 }
 

@@ -60,8 +60,9 @@ pub enum Evidence {
     Headers(Box<[SignedHeader; 2]>),
     /// Two cut votes for different values in one (epoch, view, phase).
     CutVotes(Box<[CutVote; 2]>),
-    /// A report that omits a payment its signer signed as applied with an open epoch not above the report's. Valid
-    /// only together with the cut that the report extends: see [`Evidence::needs_cut`].
+    /// A report that omits a payment its signer signed as applied with an open epoch not above the
+    /// report's. Valid only together with the cut that the report extends: see
+    /// [`Evidence::needs_cut`].
     Omission(Box<Omission>),
     /// A signed batch with an invalid payer signature.
     BadPayment(Box<BadPayment>),
@@ -137,7 +138,8 @@ impl Evidence {
         named == committee.digest()
     }
 
-    /// Whether the checker must also know that neither the cut the report extends nor a void passed the slot.
+    /// Whether the checker must also know that neither the cut the report extends nor a void passed
+    /// the slot.
     #[must_use]
     pub fn needs_cut(&self) -> bool {
         matches!(self, Evidence::Omission(_))
@@ -147,16 +149,22 @@ impl Evidence {
     #[must_use]
     pub fn convicts(&self, committee: &Committee, checker: &dyn Checker) -> Option<ReplicaIndex> {
         let by = |replica: ReplicaIndex, digest: &Digest, signature: &Signature| {
-            committee.keys(replica).is_some_and(|keys| checker.check(&keys.ed25519, digest, signature))
+            committee
+                .keys(replica)
+                .is_some_and(|keys| checker.check(&keys.ed25519, digest, signature))
         };
-        let vote = |v: &Vote| v.committee == committee.digest() && by(v.replica, &v.digest(), &v.signature);
+        let vote = |v: &Vote| {
+            v.committee == committee.digest() && by(v.replica, &v.digest(), &v.signature)
+        };
         match self {
             Evidence::Batches(pair) => {
                 let [a, b] = pair.as_ref();
                 let own = |s: &SignedBatchHeader| {
-                    s.header.committee == committee.digest() && by(s.header.gateway, &s.header.digest(), &s.signature)
+                    s.header.committee == committee.digest()
+                        && by(s.header.gateway, &s.header.digest(), &s.signature)
                 };
-                let same = a.header.gateway == b.header.gateway && a.header.number == b.header.number;
+                let same =
+                    a.header.gateway == b.header.gateway && a.header.number == b.header.number;
                 (same && a.header != b.header && own(a) && own(b)).then_some(a.header.gateway)
             }
             Evidence::Votes(pair) => {
@@ -172,7 +180,8 @@ impl Evidence {
                         && s.vote.bits.get(s.path.index)
                         && s.path.root(s.payment.leaf(), s.header.count) == Some(s.header.root)
                 };
-                let same = a.vote.replica == b.vote.replica && a.payment.payment.slot() == b.payment.payment.slot();
+                let same = a.vote.replica == b.vote.replica
+                    && a.payment.payment.slot() == b.payment.payment.slot();
                 let differ = a.payment.payment.id() != b.payment.payment.id();
                 (same && differ && accepts(a) && accepts(b)).then_some(a.vote.replica)
             }
@@ -187,13 +196,17 @@ impl Evidence {
                             checker,
                         )
                 };
-                let same = a.signature.replica == b.signature.replica && a.header.epoch == b.header.epoch;
+                let same =
+                    a.signature.replica == b.signature.replica && a.header.epoch == b.header.epoch;
                 (same && a.header != b.header && own(a) && own(b)).then_some(a.signature.replica)
             }
             Evidence::CutVotes(pair) => {
                 let [a, b] = pair.as_ref();
-                let own = |v: &CutVote| v.committee == committee.digest() && by(v.replica, &v.digest(), &v.signature);
-                let same = (a.replica, a.epoch, a.view, a.phase) == (b.replica, b.epoch, b.view, b.phase);
+                let own = |v: &CutVote| {
+                    v.committee == committee.digest() && by(v.replica, &v.digest(), &v.signature)
+                };
+                let same =
+                    (a.replica, a.epoch, a.view, a.phase) == (b.replica, b.epoch, b.view, b.phase);
                 (same && a.value != b.value && own(a) && own(b)).then_some(a.replica)
             }
             Evidence::Omission(omission) => omission.convicts(committee, &by),
@@ -203,21 +216,26 @@ impl Evidence {
                     && by(header.gateway, &header.digest(), &bad.batch.signature);
                 let inside = bad.path.root(bad.payment.leaf(), header.count) == Some(header.root);
                 let payment = &bad.payment.payment;
-                let invalid = !checker.check(&payment.payer, &payment.id().0, &bad.payment.signature);
+                let invalid =
+                    !checker.check(&payment.payer, &payment.id().0, &bad.payment.signature);
                 (signed && inside && invalid).then_some(header.gateway)
             }
             Evidence::Entries(pair) => {
                 let [a, b] = pair.as_ref();
                 let own = |s: &SignedEntryHeader| {
-                    s.header.committee == committee.digest() && by(s.header.sequencer, &s.header.digest(), &s.signature)
+                    s.header.committee == committee.digest()
+                        && by(s.header.sequencer, &s.header.digest(), &s.signature)
                 };
-                let slot = |s: &SignedEntryHeader| (s.header.sequencer, s.header.term, s.header.position);
+                let slot =
+                    |s: &SignedEntryHeader| (s.header.sequencer, s.header.term, s.header.position);
                 let same = slot(a) == slot(b) && a.header != b.header;
                 (same && own(a) && own(b)).then_some(a.header.sequencer)
             }
             Evidence::LogVotes(pair) => {
                 let [a, b] = pair.as_ref();
-                let own = |v: &LogVote| v.committee == committee.digest() && by(v.replica, &v.digest(), &v.signature);
+                let own = |v: &LogVote| {
+                    v.committee == committee.digest() && by(v.replica, &v.digest(), &v.signature)
+                };
                 let slot = |v: &LogVote| (v.replica, v.term, v.point.position, v.phase);
                 let same = slot(a) == slot(b) && a.point != b.point;
                 (same && own(a) && own(b)).then_some(a.replica)
@@ -246,7 +264,10 @@ impl Omission {
             && applied.bits.get(self.path.index)
             && self.path.root(self.payment.leaf(), self.header.count) == Some(self.header.root);
         let due = applied.open_epoch <= report.epoch;
-        let listed = report.bits.iter().any(|entry| entry.header == applied.header && entry.bits.get(self.path.index));
+        let listed = report
+            .bits
+            .iter()
+            .any(|entry| entry.header == applied.header && entry.bits.get(self.path.index));
         (signed && inside && due && !listed).then_some(report.replica)
     }
 }

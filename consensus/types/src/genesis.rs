@@ -10,7 +10,10 @@ use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
 use crate::crypto::{Field, poseidon};
 use crate::hash::{self, Digest, Domain};
 use crate::limits::OutOfRange;
-use crate::{Address, Amount, Canonical, Currency, Limits, NetworkId, NetworkKind, ReplicaKeys, Rules, ShardAddress};
+use crate::{
+    Address, Amount, Canonical, Currency, Limits, NetworkId, NetworkKind, ReplicaKeys, Rules,
+    ShardAddress,
+};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 
@@ -37,7 +40,8 @@ pub const VERIFYING_KEY_BYTES: usize = 296;
 pub struct VerifyingKeys {
     /// The key of the circuit `Step`.
     pub step: [u8; VERIFYING_KEY_BYTES],
-    /// The key of the circuit `Join`. A network has it only if one `Step` cannot cover all its shards.
+    /// The key of the circuit `Join`. A network has it only if one `Step` cannot cover all its
+    /// shards.
     pub join: Option<[u8; VERIFYING_KEY_BYTES]>,
 }
 
@@ -66,7 +70,8 @@ impl VerifyingKeys {
 /// Bytes of the shielded pool's verifying key, as the host function `groth16_verify` takes it.
 pub const POOL_KEY_BYTES: usize = 576;
 
-/// What a genesis says about its network's one shielded pool. The pool's address follows from it (`docs/internals/pool.md`).
+/// What a genesis says about its network's one shielded pool. The pool's address follows from it
+/// (`docs/internals/pool.md`).
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct NamedPool {
     /// The hash of the pool's program.
@@ -82,15 +87,19 @@ pub struct NamedPool {
 pub enum Purpose {
     /// Money of its own. Its state is not proven.
     Value,
-    /// Development (address prefix, faucet, printed keys). Anybody can make its keys, also the one for proofs.
+    /// Development (address prefix, faucet, printed keys). Anybody can make its keys, also the one
+    /// for proofs.
     Development,
-    /// Money of its own, and proofs of its state under these keys, which have to be from ceremonies.
+    /// Money of its own, and proofs of its state under these keys, which have to be from
+    /// ceremonies.
     Proven(Box<VerifyingKeys>),
-    /// Secret keys and worthless money. Its state is proven if it has keys for that, which one person may have made.
+    /// Secret keys and worthless money. Its state is proven if it has keys for that, which one
+    /// person may have made.
     Test(Option<Box<VerifyingKeys>>),
 }
 
-/// Who may see the state of objects. In the genesis file it is the byte 1 for a closed network, and nothing for an open one.
+/// Who may see the state of objects. In the genesis file it is the byte 1 for a closed network, and
+/// nothing for an open one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Access {
     /// Everybody.
@@ -138,17 +147,20 @@ pub struct Genesis {
     pub rules: Rules,
     /// The bounds of each shard, and prices.
     pub limits: Limits,
-    /// The accounts that collect the fees: a key of each shard, in shard order. Empty on a network without prices.
+    /// The accounts that collect the fees: a key of each shard, in shard order. Empty on a network
+    /// without prices.
     pub fee_accounts: Bounded<Address, 19_683>,
     /// Whether the network is open or closed.
     pub access: Access,
     /// The name and decimals of its money, if it has them. They follow the byte 2.
     #[borsh(serialize_with = "write_currency")]
     pub currency: Option<Currency>,
-    /// Its shielded pool, if it has one. That follows the byte 3. A development network has a pool even without this.
+    /// Its shielded pool, if it has one. That follows the byte 3. A development network has a pool
+    /// even without this.
     #[borsh(serialize_with = "write_pool")]
     pub pool: Option<Box<NamedPool>>,
-    /// The network that it continues, if any. That ends the file, after the byte 4. Such a genesis lists no `accounts`.
+    /// The network that it continues, if any. That ends the file, after the byte 4. Such a genesis
+    /// lists no `accounts`.
     #[borsh(serialize_with = "write_predecessor")]
     pub predecessor: Option<Box<Predecessor>>,
 }
@@ -161,7 +173,10 @@ fn write_pool<W: io::Write>(pool: &Option<Box<NamedPool>>, writer: &mut W) -> io
     pool.as_ref().map_or(Ok(()), |pool| (3u8, pool).serialize(writer))
 }
 
-fn write_predecessor<W: io::Write>(predecessor: &Option<Box<Predecessor>>, writer: &mut W) -> io::Result<()> {
+fn write_predecessor<W: io::Write>(
+    predecessor: &Option<Box<Predecessor>>,
+    writer: &mut W,
+) -> io::Result<()> {
     predecessor.as_ref().map_or(Ok(()), |predecessor| (4u8, predecessor).serialize(writer))
 }
 
@@ -173,8 +188,18 @@ fn next_tag(reader: &mut impl io::Read) -> io::Result<Option<u8>> {
 
 impl BorshDeserialize for Genesis {
     fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Genesis> {
-        let (network, purpose, level, epoch_ms, committees, accounts, faucets, rules, limits, fee_accounts) =
-            BorshDeserialize::deserialize_reader(reader)?;
+        let (
+            network,
+            purpose,
+            level,
+            epoch_ms,
+            committees,
+            accounts,
+            faucets,
+            rules,
+            limits,
+            fee_accounts,
+        ) = BorshDeserialize::deserialize_reader(reader)?;
         let (access, tag) = match next_tag(reader)? {
             Some(1) => (Access::Closed, next_tag(reader)?),
             tag => (Access::Open, tag),
@@ -192,7 +217,8 @@ impl BorshDeserialize for Genesis {
             Some(4) => Some(Box::deserialize_reader(reader)?),
             Some(_) => {
                 return Err(crate::codec::invalid(
-                    "only the access, the currency, the pool and the predecessor may follow the fee accounts",
+                    "only the access, the currency, the pool and the predecessor may follow the \
+                     fee accounts",
                 ));
             }
         };
@@ -258,11 +284,15 @@ pub enum GenesisError {
     #[error(transparent)]
     Limits(#[from] OutOfRange),
     /// Fee accounts that do not match the prices or the shards.
-    #[error("a network with prices needs one fee account for each shard, a key of that shard; one without has none")]
+    #[error(
+        "a network with prices needs one fee account for each shard, a key of that shard; one \
+         without has none"
+    )]
     FeeAccounts,
     /// A predecessor that does not fit the rest of the genesis.
     #[error(
-        "a genesis that continues a network must name it, have one start state for each shard, and list no accounts"
+        "a genesis that continues a network must name it, have one start state for each shard, \
+         and list no accounts"
     )]
     Predecessor,
 }
@@ -295,11 +325,14 @@ impl Genesis {
         }
     }
 
-    /// The same network with other limits, for tests and measurements: nobody has the keys of its fee accounts.
+    /// The same network with other limits, for tests and measurements: nobody has the keys of its
+    /// fee accounts.
     #[must_use]
     pub fn with_limits(self, limits: Limits) -> Genesis {
-        let addresses = (0..u64::MAX).map(|n| Address(hash::hash_of(Domain::DevelopmentSeed, &("fees", n)).0));
-        let ownerless = addresses.filter(|address| !address.is_object()).map(|address| (address, address));
+        let addresses =
+            (0..u64::MAX).map(|n| Address(hash::hash_of(Domain::DevelopmentSeed, &("fees", n)).0));
+        let ownerless =
+            addresses.filter(|address| !address.is_object()).map(|address| (address, address));
         let accounts = limits.prices.map(|_| ShardAddress::first_of_each(self.level, ownerless));
         Genesis { limits, fee_accounts: Bounded::truncated(accounts.unwrap_or_default()), ..self }
     }
@@ -313,7 +346,8 @@ impl Genesis {
     /// Reads a genesis file.
     ///
     /// # Errors
-    /// [`GenesisError`] for anything but a whole, consistent genesis. Possession of all keys is checked, about 1 ms each.
+    /// [`GenesisError`] for anything but a whole, consistent genesis. Possession of all keys is
+    /// checked, about 1 ms each.
     pub fn read(bytes: &[u8]) -> Result<(Genesis, Vec<Committee>), GenesisError> {
         let genesis = Genesis::from_bytes(bytes, MAX_GENESIS_BYTES)?;
         let committees = genesis.check()?;
@@ -329,7 +363,8 @@ impl Genesis {
         ShardAddress::all(self.level)
             .zip(self.committees.iter())
             .map(|(shard, keys)| {
-                Committee::new(self.network, shard, keys.to_vec()).map_err(|e| GenesisError::Committee(shard, e))
+                Committee::new(self.network, shard, keys.to_vec())
+                    .map_err(|e| GenesisError::Committee(shard, e))
             })
             .collect()
     }
@@ -344,7 +379,8 @@ impl Genesis {
         }
     }
 
-    /// The network's own keys for proofs of its state. Development networks use built-in keys instead.
+    /// The network's own keys for proofs of its state. Development networks use built-in keys
+    /// instead.
     #[must_use]
     pub fn verifying_keys(&self) -> Option<&VerifyingKeys> {
         match &self.purpose {
@@ -390,11 +426,14 @@ impl Genesis {
         if !(Rules::OBJECTS..=Rules::NEWEST).contains(&self.rules) {
             return Err(GenesisError::Rules(self.rules));
         }
-        let want = 3usize.checked_pow(u32::from(self.level)).ok_or(GenesisError::Level(self.level))?;
+        let want =
+            3usize.checked_pow(u32::from(self.level)).ok_or(GenesisError::Level(self.level))?;
         if self.committees.len() != want {
             return Err(GenesisError::Committees { got: self.committees.len(), want });
         }
-        if let Some(index) = self.accounts.windows(2).position(|pair| matches!(pair, [(a, _), (b, _)] if a >= b)) {
+        if let Some(index) =
+            self.accounts.windows(2).position(|pair| matches!(pair, [(a, _), (b, _)] if a >= b))
+        {
             return Err(GenesisError::Order(index));
         }
         if let Some(Predecessor { ancestors, starts, .. }) = self.predecessor.as_deref()
@@ -405,7 +444,9 @@ impl Genesis {
         self.limits.check(self.supply()?)?;
         let mut named = ShardAddress::all(self.level).zip(self.fee_accounts.iter());
         let count = if self.limits.prices.is_some() { want } else { 0 };
-        if self.fee_accounts.len() != count || !named.all(|(shard, address)| can_collect(shard, address)) {
+        if self.fee_accounts.len() != count
+            || !named.all(|(shard, address)| can_collect(shard, address))
+        {
             return Err(GenesisError::FeeAccounts);
         }
         Ok(())
@@ -416,7 +457,8 @@ impl Genesis {
     /// # Errors
     /// [`GenesisError::Supply`] if it does not fit 64 bits.
     pub fn supply(&self) -> Result<Amount, GenesisError> {
-        let taken_over = self.predecessor.iter().flat_map(|old| old.starts.iter()).map(|start| start.supply);
+        let taken_over =
+            self.predecessor.iter().flat_map(|old| old.starts.iter()).map(|start| start.supply);
         let mut amounts = self.accounts.iter().map(|(_, amount)| *amount).chain(taken_over);
         amounts.try_fold(Amount::ZERO, Amount::checked_add).ok_or(GenesisError::Supply)
     }
@@ -433,7 +475,8 @@ impl Genesis {
         self.predecessor.as_ref()?.starts.get(usize::try_from(shard.index()).ok()?).copied()
     }
 
-    /// Where the network's shielded pool is founded: on an ancestor, or else on this network, whose genesis hash is `hash`.
+    /// Where the network's shielded pool is founded: on an ancestor, or else on this network, whose
+    /// genesis hash is `hash`.
     #[must_use]
     pub fn pool_origin(&self, hash: Digest) -> PoolOrigin {
         self.predecessor.as_ref().and_then(|old| old.pool).unwrap_or(PoolOrigin {
@@ -449,18 +492,30 @@ impl Genesis {
         hash::hash_of(Domain::GenesisFile, self)
     }
 
-    /// The genesis hash, from the root over the headers of epoch 0, the supply, and the hash of the verifying keys (0 without any).
+    /// The genesis hash, from the root over the headers of epoch 0, the supply, and the hash of the
+    /// verifying keys (0 without any).
     ///
-    /// It covers the file's digest. So a client that knows the hash can take these three from anybody, and still verifies the file.
+    /// It covers the file's digest. So a client that knows the hash can take these three from
+    /// anybody, and still verifies the file.
     #[must_use]
     pub fn hash(&self, root: &Field, supply: Amount, vk_hash: &Field) -> Field {
         let (high, low) = Field::from_digest_halves(&self.file_digest());
-        poseidon(&[Field::from_u64(u64::from(self.network.0)), high, low, *root, Field::from_u64(supply.0), *vk_hash])
+        poseidon(&[
+            Field::from_u64(u64::from(self.network.0)),
+            high,
+            low,
+            *root,
+            Field::from_u64(supply.0),
+            *vk_hash,
+        ])
     }
 
     /// The accounts of one shard.
     pub fn accounts_of(&self, shard: ShardAddress) -> impl Iterator<Item = (Address, Amount)> + '_ {
-        self.accounts.iter().copied().filter(move |(address, _)| address.shard(shard.level()) == shard)
+        self.accounts
+            .iter()
+            .copied()
+            .filter(move |(address, _)| address.shard(shard.level()) == shard)
     }
 }
 
@@ -476,25 +531,40 @@ mod tests {
     #[test]
     fn the_end_of_a_genesis_file_has_one_form() {
         let base = Genesis::development(NetworkId(7), 0, Bounded::default(), Bounded::default());
-        let read = |end: &[u8]| Genesis::from_bytes(&[base.to_bytes().as_slice(), end].concat(), MAX_GENESIS_BYTES);
+        let read = |end: &[u8]| {
+            Genesis::from_bytes(&[base.to_bytes().as_slice(), end].concat(), MAX_GENESIS_BYTES)
+        };
         let (closed, named) = (b"\x01".as_slice(), b"\x02\x02\0\0\0Au\x06".as_slice());
-        let pool =
-            NamedPool { program: Digest([4; 32]), verifying_key: [5; POOL_KEY_BYTES], proving_key: Digest([6; 32]) };
+        let pool = NamedPool {
+            program: Digest([4; 32]),
+            verifying_key: [5; POOL_KEY_BYTES],
+            proving_key: Digest([6; 32]),
+        };
         let pooled = [&[3][..], &[4; 32], &[5; POOL_KEY_BYTES], &[6; 32]].concat();
         let pooled = pooled.as_slice();
         for (access, first) in [(Access::Open, [].as_slice()), (Access::Closed, closed)] {
             for (currency, second) in [(None, [].as_slice()), ("Au:6".parse().ok(), named)] {
-                for (pool, third) in [(None, [].as_slice()), (Some(Box::new(pool.clone())), pooled)] {
-                    let (genesis, end) =
-                        (Genesis { access, currency, pool, ..base.clone() }, [first, second, third].concat());
+                for (pool, third) in [(None, [].as_slice()), (Some(Box::new(pool.clone())), pooled)]
+                {
+                    let (genesis, end) = (
+                        Genesis { access, currency, pool, ..base.clone() },
+                        [first, second, third].concat(),
+                    );
                     assert_eq!(genesis.to_bytes(), [base.to_bytes().as_slice(), &end].concat());
                     assert_eq!(read(&end), Ok(genesis));
                 }
             }
         }
         let short = pooled.split_last().unwrap().1;
-        let invalid: [&[u8]; 7] =
-            [b"\0", b"\x02", b"\x02\0\0\0\0\x06", b"\x02\x02\0\0\0A\0\x06", b"\x03", b"\x04", short];
+        let invalid: [&[u8]; 7] = [
+            b"\0",
+            b"\x02",
+            b"\x02\0\0\0\0\x06",
+            b"\x02\x02\0\0\0A\0\x06",
+            b"\x03",
+            b"\x04",
+            short,
+        ];
         let misplaced = [
             [closed, closed],
             [named, closed],

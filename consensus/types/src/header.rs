@@ -17,7 +17,8 @@ use crate::{Amount, DenseTime, Epoch, Lamport, NetworkId, Rules, ShardAddress};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::sync::LazyLock;
 
-/// Poseidon digests of headers by their BLAKE3 digests: 80 bytes each, for the newest of some hundred shards.
+/// Poseidon digests of headers by their BLAKE3 digests: 80 bytes each, for the newest of some
+/// hundred shards.
 static HASHED: LazyLock<Cache<Field>> = LazyLock::new(|| Cache::new(1024));
 
 /// {S, V, D} of one shard at one epoch. Epoch 0 is the genesis state and is not signed.
@@ -43,7 +44,8 @@ pub struct SnapshotHeader {
     pub dense: DenseTime,
     /// The committee that signs it: [`Committee::element`].
     pub committee: Field,
-    /// The committee that signs the next header. A header that names another one is its committee's last: it is *closing*.
+    /// The committee that signs the next header. A header that names another one is its committee's
+    /// last: it is *closing*.
     pub next: Field,
     /// The rules by which this state is read, and the next cut is made.
     pub rules: Rules,
@@ -101,9 +103,11 @@ impl SnapshotHeader {
         hash::hash_of(Domain::Header, self)
     }
 
-    /// Poseidon digest, the hash of its [`Leaf`]: what BabyJubJub signs and what the global root is made of.
+    /// Poseidon digest, the hash of its [`Leaf`]: what BabyJubJub signs and what the global root is
+    /// made of.
     ///
-    /// Cost: some hundred microseconds, or one BLAKE3 hash for a header that this process has hashed lately.
+    /// Cost: some hundred microseconds, or one BLAKE3 hash for a header that this process has
+    /// hashed lately.
     #[must_use]
     pub fn poseidon(&self) -> Field {
         HASHED.get(&self.digest().0, || self.leaf().hash())
@@ -137,7 +141,8 @@ pub struct LinkChange {
     pub received: Channel,
 }
 
-/// The changed links of an epoch, ascending by peer. Travel beside the header, which commits to their digest.
+/// The changed links of an epoch, ascending by peer. Travel beside the header, which commits to
+/// their digest.
 #[derive(Clone, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct LinkChanges(pub Bounded<LinkChange, MAX_SOURCES>);
 

@@ -1,8 +1,8 @@
 //! The ternary Poseidon tree above the shards: its root over one leaf per shard, and paths in it.
 //!
-//! Leaves are in shard order (the word as a number), a node is Poseidon(child 0, child 1, child 2), and with h levels
-//! there are 3^h leaves; with none the root is the one leaf. It makes the global root (leaves: Poseidon digests of
-//! headers).
+//! Leaves are in shard order (the word as a number), a node is Poseidon(child 0, child 1, child 2),
+//! and with h levels there are 3^h leaves; with none the root is the one leaf. It makes the global
+//! root (leaves: Poseidon digests of headers).
 
 use crate::clock::MAX_DRIFT_US;
 use crate::codec::Bounded;
@@ -14,21 +14,24 @@ use std::sync::LazyLock;
 /// Nodes by a hash of their children. Only the path above a changed shard is new in the next cut.
 static NODES: LazyLock<Cache<Field>> = LazyLock::new(|| Cache::new(1024));
 
-/// Length of a round of the hierarchy in microseconds: one epoch or, if epochs are short, up to eight that make a second.
+/// Length of a round of the hierarchy in microseconds: one epoch or, if epochs are short, up to
+/// eight that make a second.
 #[must_use]
 pub fn round_us(epoch_us: u64) -> u64 {
     let epochs = 1_000_000_u64.checked_div(epoch_us).unwrap_or(1).clamp(1, 8);
     epoch_us.max(1).saturating_mul(epochs)
 }
 
-/// Whether a shard's time is so far ahead of a wall clock that its stamps do not tell which round a header belongs to.
+/// Whether a shard's time is so far ahead of a wall clock that its stamps do not tell which round a
+/// header belongs to.
 #[must_use]
 pub fn is_ahead(stamp_us: u64, now_us: u64) -> bool {
     stamp_us > now_us.saturating_add(MAX_DRIFT_US)
 }
 
-/// The root over `leaves`; `None` if there are not exactly 3^`level` of them, or for more than 9 levels.
-/// Cost: (3^level − 1) / 2 hashes of three elements, less those that this process remembers.
+/// The root over `leaves`; `None` if there are not exactly 3^`level` of them, or for more than 9
+/// levels. Cost: (3^level − 1) / 2 hashes of three elements, less those that this process
+/// remembers.
 #[must_use]
 pub fn global_root(level: u8, leaves: &[Field]) -> Option<Field> {
     Tree::new(level, leaves)?.root(ShardAddress::ROOT)
@@ -42,7 +45,9 @@ impl Tree {
     /// The tree over `leaves`, under the conditions of [`global_root`].
     #[must_use]
     pub fn new(level: u8, leaves: &[Field]) -> Option<Tree> {
-        let rows = std::iter::successors(Some(row(level, leaves)?), |row| (row.len() > 1).then(|| parents(row)));
+        let rows = std::iter::successors(Some(row(level, leaves)?), |row| {
+            (row.len() > 1).then(|| parents(row))
+        });
         let mut rows: Vec<_> = rows.collect();
         rows.reverse();
         Some(Tree(rows))
@@ -51,11 +56,15 @@ impl Tree {
     /// The root of a triangle, or the leaf of a shard.
     #[must_use]
     pub fn root(&self, triangle: ShardAddress) -> Option<Field> {
-        self.0.get(usize::from(triangle.level()))?.get(usize::try_from(triangle.index()).ok()?).copied()
+        self.0
+            .get(usize::from(triangle.level()))?
+            .get(usize::try_from(triangle.index()).ok()?)
+            .copied()
     }
 }
 
-/// The root over the headers of a triangle, in shard order; `None` unless their number is a power of three.
+/// The root over the headers of a triangle, in shard order; `None` unless their number is a power
+/// of three.
 #[must_use]
 pub fn root_over(headers: &[SnapshotHeader]) -> Option<Field> {
     let height = u8::try_from(headers.len().checked_ilog(3)?).ok()?;
@@ -78,7 +87,8 @@ impl GlobalPath {
         let mut row = row(shard.level(), leaves)?;
         let (mut word, mut siblings) = (shard, Vec::new());
         while let Some(pair) = word.siblings() {
-            let at = |sibling: &ShardAddress| row.get(usize::try_from(sibling.index()).ok()?).copied();
+            let at =
+                |sibling: &ShardAddress| row.get(usize::try_from(sibling.index()).ok()?).copied();
             let [first, second] = &pair;
             siblings.push([at(first)?, at(second)?]);
             row = parents(&row);
@@ -87,7 +97,8 @@ impl GlobalPath {
         Some(GlobalPath { shard, siblings: Bounded::truncated(siblings) })
     }
 
-    /// The root that `leaf` has under this path; `None` if the path's length is not the shard's level.
+    /// The root that `leaf` has under this path; `None` if the path's length is not the shard's
+    /// level.
     #[must_use]
     pub fn root(&self, leaf: Field) -> Option<Field> {
         if self.siblings.len() != usize::from(self.shard.level()) {
@@ -107,7 +118,8 @@ impl GlobalPath {
 }
 
 fn row(level: u8, leaves: &[Field]) -> Option<Vec<Field>> {
-    let fits = level <= MAX_LEVEL && u32::try_from(leaves.len()).ok()? == ShardAddress::count(level);
+    let fits =
+        level <= MAX_LEVEL && u32::try_from(leaves.len()).ok()? == ShardAddress::count(level);
     fits.then(|| leaves.to_vec())
 }
 
@@ -144,15 +156,18 @@ mod tests {
     #[test]
     fn every_path_leads_to_the_root_from_its_own_leaf_only() {
         for level in 0..=3 {
-            let leaves: Vec<Field> =
-                (0..u64::from(ShardAddress::count(level))).map(|i| Field::from_u64(i + 5)).collect();
+            let leaves: Vec<Field> = (0..u64::from(ShardAddress::count(level)))
+                .map(|i| Field::from_u64(i + 5))
+                .collect();
             let root = global_root(level, &leaves);
             for (shard, leaf) in ShardAddress::all(level).zip(&leaves) {
                 let path = GlobalPath::of(&leaves, shard).unwrap();
                 assert_eq!(path.root(*leaf), root);
                 assert_ne!(path.root(Field::from_u64(1)), root);
-                let short =
-                    GlobalPath { siblings: Bounded::truncated(path.siblings.iter().copied().skip(1).collect()), shard };
+                let short = GlobalPath {
+                    siblings: Bounded::truncated(path.siblings.iter().copied().skip(1).collect()),
+                    shard,
+                };
                 assert_eq!(short.root(*leaf).is_some(), level == 0);
                 for other in ShardAddress::all(level).filter(|other| *other != shard) {
                     assert_ne!(GlobalPath { shard: other, ..path.clone() }.root(*leaf), root);
@@ -163,7 +178,9 @@ mod tests {
 
     #[test]
     fn rounds_are_whole_epochs_of_about_a_second() {
-        for (epoch_ms, round_ms) in [(50, 400), (125, 1000), (250, 1000), (400, 800), (1000, 1000), (9000, 9000)] {
+        for (epoch_ms, round_ms) in
+            [(50, 400), (125, 1000), (250, 1000), (400, 800), (1000, 1000), (9000, 9000)]
+        {
             assert_eq!(round_us(epoch_ms * 1000), round_ms * 1000, "{epoch_ms} ms");
         }
         assert!(round_us(0) > 0);

@@ -55,7 +55,8 @@ number! {
 impl Rules {
     /// The first rules: payments and shared objects.
     pub const OBJECTS: Rules = Rules(1);
-    /// The same as [`Rules::OBJECTS`]. With them, node operators and tests can practise a change of rules while objects run.
+    /// The same as [`Rules::OBJECTS`]. With them, node operators and tests can practise a change of
+    /// rules while objects run.
     pub const DRILL: Rules = Rules(2);
     /// The newest that this program knows.
     pub const NEWEST: Rules = Rules::DRILL;
@@ -67,7 +68,9 @@ number! {
 }
 
 /// The two phases of agreement.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
+)]
 pub enum Phase {
     /// "I saw this proposal and it is valid."
     Prepare,

@@ -6,8 +6,8 @@
 //! | test | secret | worthless | `smttest1…` | 2³⁰ to 2³¹ − 1 |
 //! | development | known to everybody | worthless | `smtdev1…` | from 2³¹ |
 //!
-//! A signature names the network's number and nothing else about it. Each kind has its own numbers, so nothing that a user signs on a
-//! test network is valid on a network of value.
+//! A signature names the network's number and nothing else about it. Each kind has its own numbers,
+//! so nothing that a user signs on a test network is valid on a network of value.
 
 use crate::NetworkId;
 use crate::address::Hrp;
@@ -33,7 +33,8 @@ pub struct UnknownKind;
 
 impl NetworkKind {
     /// All kinds.
-    pub const ALL: [NetworkKind; 3] = [NetworkKind::Development, NetworkKind::Test, NetworkKind::Value];
+    pub const ALL: [NetworkKind; 3] =
+        [NetworkKind::Development, NetworkKind::Test, NetworkKind::Value];
 
     /// The kind's name in files, flags and JSON.
     #[must_use]
@@ -68,7 +69,10 @@ impl NetworkKind {
     /// The kind that a number belongs to. 0 counts as value, which calls for the most care.
     #[must_use]
     pub fn of_number(network: NetworkId) -> NetworkKind {
-        NetworkKind::ALL.into_iter().find(|kind| kind.numbers().contains(&network.0)).unwrap_or(NetworkKind::Value)
+        NetworkKind::ALL
+            .into_iter()
+            .find(|kind| kind.numbers().contains(&network.0))
+            .unwrap_or(NetworkKind::Value)
     }
 
     /// One of its numbers, chosen by random bits or by a hash.
@@ -105,8 +109,12 @@ mod tests {
     fn name_prefix_and_number_each_tell_the_kind() {
         for kind in NetworkKind::ALL {
             assert_eq!(kind.to_string().parse(), Ok(kind));
-            assert!(NetworkKind::ALL.iter().all(|other| *other == kind || other.hrp() != kind.hrp()));
-            for bits in [0, 1, 0x3fff_ffff, 0x4000_0000, 0x7fff_ffff, 0x8000_0000, 0xc000_0000, u32::MAX] {
+            assert!(
+                NetworkKind::ALL.iter().all(|other| *other == kind || other.hrp() != kind.hrp())
+            );
+            for bits in
+                [0, 1, 0x3fff_ffff, 0x4000_0000, 0x7fff_ffff, 0x8000_0000, 0xc000_0000, u32::MAX]
+            {
                 let number = kind.number_from(bits);
                 assert!(kind.numbers().contains(&number.0), "{kind} {bits}");
                 assert_eq!(NetworkKind::of_number(number), kind);
@@ -129,7 +137,10 @@ mod tests {
             with(test, Purpose::Value),
             with(test, Purpose::Development),
         ] {
-            assert_eq!(bad.check_shape(), Err(GenesisError::Number { network: bad.network, kind: bad.kind() }));
+            assert_eq!(
+                bad.check_shape(),
+                Err(GenesisError::Number { network: bad.network, kind: bad.kind() })
+            );
         }
     }
 }

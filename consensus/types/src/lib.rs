@@ -1,6 +1,7 @@
 //! Ids, amounts, clocks, committees, and every record that is hashed or signed.
 //!
-//! Depends on `smt-crypto`, which it re-exports, and on `smt-trie-proof`. Pure: no wall clock, no I/O, no unseeded randomness.
+//! Depends on `smt-crypto`, which it re-exports, and on `smt-trie-proof`. Pure: no wall clock, no
+//! I/O, no unseeded randomness.
 //!
 //! | module | holds |
 //! | --- | --- |
@@ -20,7 +21,10 @@
 //! | [`seat`] | changes of a committee's keys and of the rules |
 //! | [`evidence`] | signed records that prove a replica's misbehaviour |
 //! | [`message`] | what replicas send each other |
-#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
+#![cfg_attr(
+    test,
+    allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")
+)]
 
 pub mod amount;
 pub mod batch;
@@ -74,6 +78,6 @@ pub use seat::{HandOver, Reconfiguration, SeatChange, Succession};
 pub use signer::{CachedChecker, Checker, RealChecker, Signer};
 pub use smt_crypto::{self as crypto, address, codec, hash};
 pub use smt_crypto::{
-    Address, Bounded, Canonical, DecodeError, Digest, Domain, JubPublicKey, JubSignature, PublicKey, ShardAddress,
-    Signature,
+    Address, Bounded, Canonical, DecodeError, Digest, Domain, JubPublicKey, JubSignature,
+    PublicKey, ShardAddress, Signature,
 };

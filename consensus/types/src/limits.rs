@@ -1,4 +1,5 @@
-//! What a shard spends on objects at most, and what things cost. Genesis names both. Also the size limits that several records share.
+//! What a shard spends on objects at most, and what things cost. Genesis names both. Also the size
+//! limits that several records share.
 
 use crate::Amount;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -10,7 +11,8 @@ pub const MAX_MESSAGE_BYTES: usize = 4 << 20;
 /// Most shards of a network.
 pub const MAX_SHARDS: usize = 19_683;
 
-/// Most shards with which one shard exchanges credits: 26 in its district, and two for each of the six levels above.
+/// Most shards with which one shard exchanges credits: 26 in its district, and two for each of the
+/// six levels above.
 pub const MAX_SOURCES: usize = 38;
 
 /// The highest [`Limits::arrivals_max`].
@@ -22,11 +24,13 @@ pub const UNIT_BYTES: u64 = 64 << 10;
 /// The bounds of each shard of a network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Limits {
-    /// Fuel that all objects of a shard use together in a second of the log's time, until its operators choose other [`Budgets`].
+    /// Fuel that all objects of a shard use together in a second of the log's time, until its
+    /// operators choose other [`Budgets`].
     pub fuel_per_second: u64,
     /// Bytes that their entries store in such a second.
     pub bytes_per_second: u64,
-    /// Payments and messages that wait to be delivered to its objects, at most [`MAX_ARRIVALS`]. Any more go back to their senders.
+    /// Payments and messages that wait to be delivered to its objects, at most [`MAX_ARRIVALS`].
+    /// Any more go back to their senders.
     pub arrivals_max: u32,
     /// What payments and storage cost. Without prices both are free.
     pub prices: Option<Prices>,
@@ -37,7 +41,8 @@ pub struct Limits {
 pub struct Prices {
     /// The fee of each payment. It is also the price of [`FEE_GAS`](crate::gas::FEE_GAS).
     pub fee: Amount,
-    /// The deposit for a unit of storage in an empty shard. It doubles with each sixteenth of `units_max` that is in use.
+    /// The deposit for a unit of storage in an empty shard. It doubles with each sixteenth of
+    /// `units_max` that is in use.
     pub unit_price: Amount,
     /// Units of storage that a shard has, [`UNIT_BYTES`] each.
     pub units_max: u32,
@@ -46,7 +51,8 @@ pub struct Prices {
 /// The rates of a shard's two buckets. A quorum of its operators can change them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Budgets {
-    /// How often they have been changed; 0 for those of the genesis. A change must have the next number, so it is made only once.
+    /// How often they have been changed; 0 for those of the genesis. A change must have the next
+    /// number, so it is made only once.
     pub number: u32,
     /// See [`Limits::fuel_per_second`].
     pub fuel_per_second: u64,
@@ -76,7 +82,8 @@ impl Budgets {
     /// # Errors
     /// The first rate that is out of its range.
     pub fn check(&self) -> Result<(), OutOfRange> {
-        // A call may overdraw the buckets, so even the lowest rates run every call. The shard then pauses until they have recovered.
+        // A call may overdraw the buckets, so even the lowest rates run every call. The shard then
+        // pauses until they have recovered.
         within("the fuel per second", self.fuel_per_second, 1_000_000..=100_000_000_000)?;
         within("the number of bytes per second", self.bytes_per_second, 64 << 10..=1 << 30)
     }
@@ -92,8 +99,12 @@ impl Prices {
     /// The deposits for all units of a shard together.
     #[must_use]
     pub fn cost_of_all(&self) -> u128 {
-        let units_below = |sixteenths: u32| u128::from(self.units_max).saturating_mul(sixteenths.into()).div_ceil(16);
-        let weight = |step: u32| units_below(step.saturating_add(1)).saturating_sub(units_below(step)) << step;
+        let units_below = |sixteenths: u32| {
+            u128::from(self.units_max).saturating_mul(sixteenths.into()).div_ceil(16)
+        };
+        let weight = |step: u32| {
+            units_below(step.saturating_add(1)).saturating_sub(units_below(step)) << step
+        };
         (0..16).map(weight).sum::<u128>().saturating_mul(self.unit_price.0.into())
     }
 }
@@ -108,13 +119,21 @@ impl Limits {
     };
 
     /// For development: five times the rates of [`Limits::PUBLIC`], and nothing costs money.
-    pub const DEVELOPMENT: Limits =
-        Limits { fuel_per_second: 500_000_000, bytes_per_second: 20 << 20, prices: None, ..Limits::PUBLIC };
+    pub const DEVELOPMENT: Limits = Limits {
+        fuel_per_second: 500_000_000,
+        bytes_per_second: 20 << 20,
+        prices: None,
+        ..Limits::PUBLIC
+    };
 
     /// The budgets with which each shard begins.
     #[must_use]
     pub fn budgets(&self) -> Budgets {
-        Budgets { number: 0, fuel_per_second: self.fuel_per_second, bytes_per_second: self.bytes_per_second }
+        Budgets {
+            number: 0,
+            fuel_per_second: self.fuel_per_second,
+            bytes_per_second: self.bytes_per_second,
+        }
     }
 
     /// The fee of each payment; 0 without prices.
@@ -129,7 +148,11 @@ impl Limits {
     /// The first value that is out of its range.
     pub fn check(&self, supply: Amount) -> Result<(), OutOfRange> {
         self.budgets().check()?;
-        within("the number of waiting arrivals", self.arrivals_max.into(), 1..=MAX_ARRIVALS.into())?;
+        within(
+            "the number of waiting arrivals",
+            self.arrivals_max.into(),
+            1..=MAX_ARRIVALS.into(),
+        )?;
         let Some(Prices { fee, unit_price, units_max }) = self.prices else { return Ok(()) };
         // Without a fee accounts have no bound, and with the whole supply as fee nobody can pay.
         within("the fee", fee.0, 1..=supply.0.saturating_sub(1))?;

@@ -6,17 +6,33 @@ use crate::hash::{self, Digest, Domain};
 use crate::ids::Phase;
 use crate::operation::{OperationId, SignedOperation};
 use crate::signer::Checker;
-use crate::{Address, DenseTime, Epoch, Lamport, NetworkId, ReplicaIndex, ShardAddress, Signature, batch};
+use crate::{
+    Address, DenseTime, Epoch, Lamport, NetworkId, ReplicaIndex, ShardAddress, Signature, batch,
+};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// Most items of an entry.
 pub const MAX_ENTRY_ITEMS: u16 = 1_024;
 
-/// The `call` of an [`Item::Due`] that does the next step of its object's upgrade. Calls have numbers from 1.
+/// The `call` of an [`Item::Due`] that does the next step of its object's upgrade. Calls have
+/// numbers from 1.
 pub const UPGRADE_STEP: u64 = 0;
 
-/// An entry of a shard's log. The digest names the whole log up to it, since each entry names the one before.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize, BorshDeserialize)]
+/// An entry of a shard's log. The digest names the whole log up to it, since each entry names the
+/// one before.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Default,
+    BorshSerialize,
+    BorshDeserialize,
+)]
 pub struct LogPoint {
     /// Its position, from 1; 0 before the first entry.
     pub position: u64,
@@ -25,7 +41,19 @@ pub struct LogPoint {
 }
 
 /// How an epoch cut leaves the log. The default is that of genesis.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize, BorshDeserialize)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Default,
+    BorshSerialize,
+    BorshDeserialize,
+)]
 pub struct LogHead {
     /// The last entry that the cut holds.
     pub end: LogPoint,
@@ -50,15 +78,17 @@ pub fn position_of(ordinal: u64) -> (u64, u16) {
     (ordinal / ITEMS, u16::try_from(ordinal % ITEMS).unwrap_or(0))
 }
 
-/// What an entry orders. The sequencer adds the last two by itself. They change nothing if the state has nothing for them to do.
+/// What an entry orders. The sequencer adds the last two by itself. They change nothing if the
+/// state has nothing for them to do.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub enum Item {
     /// An operation. Tag 0.
     Operation(SignedOperation),
-    /// Moves payments and messages that cuts have brought for objects into the queues of these objects, or returns them. It also returns
-    /// those that have waited too long in a queue. Tag 1.
+    /// Moves payments and messages that cuts have brought for objects into the queues of these
+    /// objects, or returns them. It also returns those that have waited too long in a queue. Tag 1.
     Deliver {
-        /// The last of those cuts. A replica must have executed it before it votes for the entry or runs it.
+        /// The last of those cuts. A replica must have executed it before it votes for the entry or
+        /// runs it.
         epoch: Epoch,
     },
     /// Runs the first call in an object's queue, if its time has come. Tag 2.
@@ -90,13 +120,18 @@ impl Item {
         }
     }
 
-    /// The id that its outcome has if it runs at `ordinal`. A delivery has one only if it returns something.
+    /// The id that its outcome has if it runs at `ordinal`. A delivery has one only if it returns
+    /// something.
     #[must_use]
     pub fn id(&self, ordinal: u64) -> Option<OperationId> {
         match self {
             Item::Operation(signed) => Some(signed.operation.id()),
-            Item::Due { object, .. } => Some(OperationId(hash::hash_of(Domain::DueCall, &(object, ordinal)))),
-            Item::Deliver { .. } => Some(OperationId(hash::hash_of(Domain::DueCall, &(Address::default(), ordinal)))),
+            Item::Due { object, .. } => {
+                Some(OperationId(hash::hash_of(Domain::DueCall, &(object, ordinal))))
+            }
+            Item::Deliver { .. } => {
+                Some(OperationId(hash::hash_of(Domain::DueCall, &(Address::default(), ordinal))))
+            }
         }
     }
 }
@@ -131,7 +166,8 @@ pub struct EntryHeader {
 }
 
 impl EntryHeader {
-    /// What the seeds of its calls are derived from. It does not follow from the digest, which every proof of an account reveals.
+    /// What the seeds of its calls are derived from. It does not follow from the digest, which
+    /// every proof of an account reveals.
     #[must_use]
     pub fn seed(&self) -> Digest {
         hash::hash_of(Domain::OperationSeed, self)
@@ -166,7 +202,9 @@ impl Entry {
     /// Root of the tree over items.
     #[must_use]
     pub fn root(items: &[Item]) -> Digest {
-        batch::root(&items.iter().map(|item| hash::hash_of(Domain::EntryItem, item)).collect::<Vec<_>>())
+        batch::root(
+            &items.iter().map(|item| hash::hash_of(Domain::EntryItem, item)).collect::<Vec<_>>(),
+        )
     }
 
     /// The items with their ordinals.
@@ -211,7 +249,10 @@ impl LogVote {
     /// What the voter signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
-        hash::hash_of(Domain::LogVote, &(self.committee, self.term, self.point, self.phase, self.replica))
+        hash::hash_of(
+            Domain::LogVote,
+            &(self.committee, self.term, self.point, self.phase, self.replica),
+        )
     }
 }
 
@@ -247,7 +288,9 @@ impl LogCertificate {
     /// Whether a quorum of `committee` has signed it. Cost: a signature check a vote, in one batch.
     #[must_use]
     pub fn is_signed(&self, committee: &Committee, checker: &dyn Checker) -> bool {
-        let item = |vote: LogVote| Some((committee.keys(vote.replica)?.ed25519, vote.digest(), vote.signature));
+        let item = |vote: LogVote| {
+            Some((committee.keys(vote.replica)?.ed25519, vote.digest(), vote.signature))
+        };
         let items: Option<Vec<_>> = self.votes().map(item).collect();
         self.committee == committee.digest()
             && self.votes.len() >= committee.quorum()

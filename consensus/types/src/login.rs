@@ -1,11 +1,12 @@
 //! Logins: how a client proves its key to an endpoint.
 //!
-//! Byte layout of a challenge (integers little endian): genesis hash 32 B · node 32 B · expiry u64. A login is the challenge · the client's
-//! key 32 B · length of the host u32 and that many bytes (≤ 255). The client signs the hash of these bytes in [`Domain::Login`] with ed25519,
-//! and appends the 64-byte signature.
+//! Byte layout of a challenge (integers little endian): genesis hash 32 B · node 32 B · expiry u64.
+//! A login is the challenge · the client's key 32 B · length of the host u32 and that many bytes (≤
+//! 255). The client signs the hash of these bytes in [`Domain::Login`] with ed25519, and appends
+//! the 64-byte signature.
 //!
-//! The client takes the host from the URL that it has dialled. So a foreign endpoint that relays a challenge gets a login for its own host,
-//! which the real node refuses.
+//! The client takes the host from the URL that it has dialled. So a foreign endpoint that relays a
+//! challenge gets a login for its own host, which the real node refuses.
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
@@ -47,7 +48,11 @@ impl Login {
     /// `None` if `host` is too long.
     #[must_use]
     pub fn new(challenge: Challenge, key: PublicKey, host: &str) -> Option<Login> {
-        Some(Login { challenge, key, host: Bounded::new(host.to_ascii_lowercase().into_bytes()).ok()? })
+        Some(Login {
+            challenge,
+            key,
+            host: Bounded::new(host.to_ascii_lowercase().into_bytes()).ok()?,
+        })
     }
 
     /// What the client signs.

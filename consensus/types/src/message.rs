@@ -1,5 +1,5 @@
-//! Messages between replicas. Each is authenticated by the signatures inside it; the sender matters only for the answer. All may be lost,
-//! repeated and reordered.
+//! Messages between replicas. Each is authenticated by the signatures inside it; the sender matters
+//! only for the answer. All may be lost, repeated and reordered.
 
 use crate::batch::Batch;
 use crate::codec::Bounded;
@@ -23,7 +23,9 @@ pub use crate::limits::MAX_MESSAGE_BYTES;
 pub const MAX_OPERATIONS: usize = 1_024;
 
 /// A replica's position in the network.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
+)]
 pub struct NodeId {
     /// Its shard.
     pub shard: ShardAddress,
@@ -32,7 +34,8 @@ pub struct NodeId {
 }
 
 impl NodeId {
-    /// A follower: a replica without a seat in its shard's committee. No committee is large enough for this index.
+    /// A follower: a replica without a seat in its shard's committee. No committee is large enough
+    /// for this index.
     #[must_use]
     pub const fn follower(shard: ShardAddress) -> NodeId {
         NodeId { shard, replica: ReplicaIndex(u8::MAX) }
@@ -74,13 +77,15 @@ pub enum VoteRefusal {
     Clock,
 }
 
-/// A request for something that a replica lacks. Replicas of any shard may answer, since answers carry their proof.
+/// A request for something that a replica lacks. Replicas of any shard may answer, since answers
+/// carry their proof.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub enum Ask {
-    /// The batch with this header digest, with every vote known for it. Answer: `Batch`, `Certificate`.
+    /// The batch with this header digest, with every vote known for it. Answer: `Batch`,
+    /// `Certificate`.
     Batch(Digest),
-    /// Credits of a source for the asker's own shard, from number `first` up to `count`, without a header. Answer: `Chain` with the last of
-    /// them, from either shard.
+    /// Credits of a source for the asker's own shard, from number `first` up to `count`, without a
+    /// header. Answer: `Chain` with the last of them, from either shard.
     Chain {
         /// The shard that has issued them.
         source: ShardAddress,
@@ -89,14 +94,14 @@ pub enum Ask {
         /// The number after the last one wanted.
         count: u64,
     },
-    /// The decided cut and header of an epoch of the asker's own shard. Answer: `Decision`, `Header`, and the newest `Header`, which shows
-    /// how far the asker is behind.
+    /// The decided cut and header of an epoch of the asker's own shard. Answer: `Decision`,
+    /// `Header`, and the newest `Header`, which shows how far the asker is behind.
     Cut(Epoch),
-    /// Headers of the asker's own shard from an epoch on, a bounded number. Answer: `Header`s; where the first has no quorum yet,
-    /// `HeaderSignature`.
+    /// Headers of the asker's own shard from an epoch on, a bounded number. Answer: `Header`s;
+    /// where the first has no quorum yet, `HeaderSignature`.
     Headers(Epoch),
-    /// The newest header that lists the channel from one shard to another, and its credits from number `first` on. Answer: `Credits` with the
-    /// last of them, or only the `Header`.
+    /// The newest header that lists the channel from one shard to another, and its credits from
+    /// number `first` on. Answer: `Credits` with the last of them, or only the `Header`.
     Credits {
         /// The shard that paid.
         source: ShardAddress,
@@ -105,8 +110,9 @@ pub enum Ask {
         /// The first number wanted.
         first: u64,
     },
-    /// What has become of the credits of the asker's shard `of` that shard `by` does not seem to have consumed. Answer: the newest `Header` of
-    /// `by` that changed a channel between the two; and `Ask::Credits`, if those are not consumed there.
+    /// What has become of the credits of the asker's shard `of` that shard `by` does not seem to
+    /// have consumed. Answer: the newest `Header` of `by` that changed a channel between the two;
+    /// and `Ask::Credits`, if those are not consumed there.
     Consumed {
         /// The shard that was paid.
         by: ShardAddress,
@@ -115,21 +121,25 @@ pub enum Ask {
         /// Credits that it has sent.
         sent: u64,
     },
-    /// The newest records that the asker has signed in the committee of genesis. Answer: `Records`, from a member of that committee.
+    /// The newest records that the asker has signed in the committee of genesis. Answer: `Records`,
+    /// from a member of that committee.
     Records,
-    /// What is known of the log in a term: entries from a position on, a bounded number, and the newest quorums of votes. Answer:
-    /// `LogCertificate`, `Entry`.
+    /// What is known of the log in a term: entries from a position on, a bounded number, and the
+    /// newest quorums of votes. Answer: `LogCertificate`, `Entry`.
     Log(Epoch, u64),
-    /// Hand-overs that the asker lacks. It lists shards with the first epoch of their newest committee that it knows; of the others it knows
-    /// the committee of genesis. Answer: `HandOver`s, a bounded number, those of listed shards first.
+    /// Hand-overs that the asker lacks. It lists shards with the first epoch of their newest
+    /// committee that it knows; of the others it knows the committee of genesis. Answer:
+    /// `HandOver`s, a bounded number, those of listed shards first.
     HandOvers(Bounded<(ShardAddress, Epoch), MAX_SHARDS>),
     /// As `Records`, in the later committee with this digest.
     RecordsIn(Digest),
-    /// The peer's wall clock; the number is the asker's own, in microseconds since 1970. Answer: `Time`, from a member of its committee.
+    /// The peer's wall clock; the number is the asker's own, in microseconds since 1970. Answer:
+    /// `Time`, from a member of its committee.
     Time(u64),
 }
 
-/// A reading of a replica's wall clock. Nobody signs it: it counts only for the member that sends it.
+/// A reading of a replica's wall clock. Nobody signs it: it counts only for the member that sends
+/// it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Time {
     /// The number in the request.
@@ -179,7 +189,8 @@ impl Records {
 /// One message.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Message {
-    /// A gateway's batch, to be voted on; with the gateway's own vote where one more is a quorum, so that each voter has a certificate at once.
+    /// A gateway's batch, to be voted on; with the gateway's own vote where one more is a quorum,
+    /// so that each voter has a certificate at once.
     Batch(Box<Batch>, Option<Box<Vote>>),
     /// A vote, with advice for the zero bits: (index, why).
     Vote(Box<Vote>, Bounded<(u16, VoteRefusal), 1024>),
@@ -197,7 +208,8 @@ pub enum Message {
     ViewChange(Box<ViewChange>, Option<Box<crate::CutValue>>),
     /// A decided cut.
     Decision(Box<Decision>),
-    /// A replica's signature of its shard's header, with the header, so that two different ones are evidence.
+    /// A replica's signature of its shard's header, with the header, so that two different ones are
+    /// evidence.
     HeaderSignature(Box<SignedHeader>),
     /// A certified header.
     Header(Box<CertifiedHeader>),
@@ -213,7 +225,8 @@ pub enum Message {
     Records(Box<Records>),
     /// Operations to be put into the log.
     Operations(Bounded<SignedOperation, MAX_OPERATIONS>),
-    /// An entry of the log, to be voted on; with the sequencer's own commit vote where one more is a quorum.
+    /// An entry of the log, to be voted on; with the sequencer's own commit vote where one more is
+    /// a quorum.
     Entry(Box<Entry>, Option<Box<LogVote>>),
     /// A vote for an entry.
     LogVote(Box<LogVote>),
@@ -258,7 +271,8 @@ impl Message {
         }
     }
 
-    /// Whether it names `committee`, or names none. Headers and hand-overs count as naming none: their epoch says who signs them.
+    /// Whether it names `committee`, or names none. Headers and hand-overs count as naming none:
+    /// their epoch says who signs them.
     #[must_use]
     pub fn is_of(&self, committee: &Committee) -> bool {
         let named = match self {

@@ -1,9 +1,10 @@
 //! Operations on shared objects, and what comes of them.
 //!
-//! Byte layout of an operation (all integers little endian): network u32 · object 32 B · caller's key 32 B · lane u64 · seq u64 · expiry u64 ·
-//! fuel u64 · payer u8 · method u32 · length of the arguments u32 and that many bytes (≤ 65,536). Its id is the hash of these bytes in
-//! [`Domain::Operation`]; the caller signs the 32 bytes of the id with ed25519. A signed operation is the operation followed by the 64-byte
-//! signature.
+//! Byte layout of an operation (all integers little endian): network u32 · object 32 B · caller's
+//! key 32 B · lane u64 · seq u64 · expiry u64 · fuel u64 · payer u8 · method u32 · length of the
+//! arguments u32 and that many bytes (≤ 65,536). Its id is the hash of these bytes in
+//! [`Domain::Operation`]; the caller signs the 32 bytes of the id with ed25519. A signed operation
+//! is the operation followed by the 64-byte signature.
 
 use crate::codec::Bounded;
 use crate::credit::Credit;
@@ -19,7 +20,8 @@ pub const MAX_ARGUMENT_BYTES: usize = 64 << 10;
 /// Longest signed operation, in bytes.
 pub const MAX_OPERATION_BYTES: usize = 4 + 32 + 32 + 4 * 8 + 1 + 4 + 4 + MAX_ARGUMENT_BYTES + 64;
 
-/// An operation runs at most so long before it expires, microseconds. That bounds how long a shard remembers its lane.
+/// An operation runs at most so long before it expires, microseconds. That bounds how long a shard
+/// remembers its lane.
 pub const LIFETIME_US: u64 = 600_000_000;
 
 /// The time that clients give an operation, microseconds.
@@ -29,7 +31,9 @@ pub const CALL_US: u64 = 120_000_000;
 pub const MAX_ANSWER_BYTES: usize = 256 << 10;
 
 /// Hash of an operation without its signature.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize, BorshDeserialize)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize, BorshDeserialize,
+)]
 pub struct OperationId(pub Digest);
 
 impl fmt::Debug for OperationId {
@@ -44,8 +48,11 @@ impl fmt::Display for OperationId {
     }
 }
 
-/// One sequence of a caller's operations at an object. They run in the order of their seqs, and lanes do not wait for each other.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
+/// One sequence of a caller's operations at an object. They run in the order of their seqs, and
+/// lanes do not wait for each other.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
+)]
 pub struct LaneId {
     /// The object.
     pub object: Address,
@@ -65,7 +72,8 @@ impl LaneId {
     }
 }
 
-/// What a caller signs: call `method` of `object` as operation number `seq` of my `lane`, unless it has expired.
+/// What a caller signs: call `method` of `object` as operation number `seq` of my `lane`, unless it
+/// has expired.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Operation {
     /// The network.
@@ -82,7 +90,8 @@ pub struct Operation {
     pub expires_us: u64,
     /// Most fuel that it may use.
     pub fuel: u64,
-    /// Whose gas pays for it. A network without prices charges nobody. Operations with different payers are in different lanes.
+    /// Whose gas pays for it. A network without prices charges nobody. Operations with different
+    /// payers are in different lanes.
     pub payer: Payer,
     /// The method's id.
     pub method: u32,
@@ -100,10 +109,16 @@ impl Operation {
     /// Its lane.
     #[must_use]
     pub fn lane_id(&self) -> LaneId {
-        LaneId { object: self.object, caller: *self.caller.as_bytes(), lane: self.lane, payer: self.payer }
+        LaneId {
+            object: self.object,
+            caller: *self.caller.as_bytes(),
+            lane: self.lane,
+            payer: self.payer,
+        }
     }
 
-    /// Whether it may run at this time of the log: before it expires, and at most [`LIFETIME_US`] before.
+    /// Whether it may run at this time of the log: before it expires, and at most [`LIFETIME_US`]
+    /// before.
     #[must_use]
     pub fn is_timely(&self, time_us: u64) -> bool {
         (1..=LIFETIME_US).contains(&self.expires_us.saturating_sub(time_us))
@@ -127,7 +142,9 @@ pub struct SignedOperation {
 }
 
 /// Why an operation has changed nothing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
+)]
 pub enum Cause {
     /// The program has refused it, and says why. Tag 0.
     Refused,
@@ -178,7 +195,8 @@ pub type Event = (Address, String, Vec<u8>);
 /// What came of an operation: the answer of its method, or why it failed.
 pub type Outcome = Result<Vec<u8>, Failure>;
 
-/// What is kept of an operation beside its outcome, for clients. The history commits only to the events.
+/// What is kept of an operation beside its outcome, for clients. The history commits only to the
+/// events.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Notes {
     /// Events for clients that follow the objects.
@@ -191,7 +209,8 @@ pub struct Notes {
     pub sent: Vec<Credit>,
     /// What was called, if it came from the object's queue.
     pub due: Option<DueCall>,
-    /// The gas that it has cost, with its postage and whatever was prepaid. 0 on a network without prices.
+    /// The gas that it has cost, with its postage and whatever was prepaid. 0 on a network without
+    /// prices.
     pub gas: u64,
 }
 

@@ -27,7 +27,8 @@ const MORE: u64 = 1 << 63;
 /// A binary WebSocket message of topic `answer`: these fields in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Frame<'a> {
-    /// Whether the next notification belongs to the same change. It takes the highest bit of the id.
+    /// Whether the next notification belongs to the same change. It takes the highest bit of the
+    /// id.
     pub has_more: bool,
     /// Id of the subscription.
     pub subscription: u64,
@@ -55,7 +56,8 @@ impl Frame<'_> {
     }
 }
 
-/// The answer that `patch` makes of `old`. `None` if the patch is malformed, or the answer would be longer than any getter's.
+/// The answer that `patch` makes of `old`. `None` if the patch is malformed, or the answer would be
+/// longer than any getter's.
 #[must_use]
 pub fn apply(old: &[u8], mut patch: &[u8]) -> Option<Vec<u8>> {
     if patch.len() > MAX_PATCH_BYTES {
@@ -85,7 +87,8 @@ pub fn whole(new: &[u8]) -> Vec<u8> {
     patch
 }
 
-/// A patch that turns `old` into `new`. It is never longer than [`whole`], and takes linear time whatever the bytes are.
+/// A patch that turns `old` into `new`. It is never longer than [`whole`], and takes linear time
+/// whatever the bytes are.
 #[must_use]
 #[expect(
     clippy::indexing_slicing,
@@ -104,14 +107,15 @@ pub fn between(old: &[u8], new: &[u8]) -> Vec<u8> {
         let from = offsets[hash(*block) & mask];
         let end = at + common(old[from..].iter(), new[at..].iter());
         if end >= at + BLOCK {
-            let start = done.max(at - common(old[..from].iter().rev(), new[done.min(at)..at].iter().rev()));
+            let start =
+                done.max(at - common(old[..from].iter().rev(), new[done.min(at)..at].iter().rev()));
             if end >= start + COPY_MIN {
                 insert(&mut patch, &new[done..start]);
                 patch.push(COPY);
                 put_number(&mut patch, from + start - at);
                 put_number(&mut patch, end - start);
-                // Items of a list resemble each other, so this may have been the wrong one. The block around the first byte that
-                // differs leads to the right one.
+                // Items of a list resemble each other, so this may have been the wrong one. The
+                // block around the first byte that differs leads to the right one.
                 (done, at) = (end, end - BLOCK);
             }
         }
@@ -122,7 +126,10 @@ pub fn between(old: &[u8], new: &[u8]) -> Vec<u8> {
 }
 
 fn hash(block: [u8; BLOCK]) -> usize {
-    usize::try_from(u64::from_le_bytes(block).wrapping_mul(0x9e37_79b9_7f4a_7c15).swap_bytes() & 0xff_ffff).unwrap_or(0)
+    usize::try_from(
+        u64::from_le_bytes(block).wrapping_mul(0x9e37_79b9_7f4a_7c15).swap_bytes() & 0xff_ffff,
+    )
+    .unwrap_or(0)
 }
 
 fn common<'a>(left: impl Iterator<Item = &'a u8>, right: impl Iterator<Item = &'a u8>) -> usize {
@@ -153,10 +160,15 @@ mod tests {
     fn frame_has_the_documented_bytes() {
         let message = b"\0\0\0\0\0\0\0\x07\0\0\0\0\0\0\x01\0\0\0\0\0\x01\0\0\0\x02\x01\0\0\0\x01!";
         let frame = Frame::parse(message).unwrap();
-        assert_eq!((frame.subscription, frame.ordinal, frame.to_bytes()), (7, 256, message.to_vec()));
+        assert_eq!(
+            (frame.subscription, frame.ordinal, frame.to_bytes()),
+            (7, 256, message.to_vec())
+        );
         assert_eq!(apply(b"abcd", frame.patch).unwrap(), b"bc!");
         let (early, bytes) = (Frame { has_more: true, ..frame }, [&[0x80], &message[1..]].concat());
-        assert!(!frame.has_more && Frame::parse(&bytes) == Some(early) && early.to_bytes() == bytes);
+        assert!(
+            !frame.has_more && Frame::parse(&bytes) == Some(early) && early.to_bytes() == bytes
+        );
     }
 
     #[test]
@@ -164,16 +176,23 @@ mod tests {
         let (old, all) = ([0; 1 << 16], [COPY, 0, 0, 0, 0, 0, 1, 0, 0]);
         assert_eq!(apply(&old, &all.repeat(4)).unwrap().len(), MAX_ANSWER_BYTES);
         let (beyond, idle) = ([COPY, 0, 0, 0, 1, 0, 1, 0, 0], [COPY; 9].repeat(30_000));
-        for patch in [&all[..8], &all.repeat(5), &beyond, &idle, &[INSERT, 0, 0, 0, 2, 0], &[2, 0, 0, 0, 0]] {
+        for patch in
+            [&all[..8], &all.repeat(5), &beyond, &idle, &[INSERT, 0, 0, 0, 2, 0], &[2, 0, 0, 0, 0]]
+        {
             assert_eq!(apply(&old, patch), None);
         }
     }
 
     #[test]
     fn new_message_among_similar_ones_costs_about_its_length() {
-        for (first, length) in (0..50u64).flat_map(|first| (56..64).map(move |length| (first, length))) {
-            let message = |number: u64| [&[7; 36][..], &vec![b'x'; length], &(number * 503).to_be_bytes()].concat();
-            let [old, new] = [first, first + 1].map(|from| (from..from + 50).flat_map(message).collect::<Vec<_>>());
+        for (first, length) in
+            (0..50u64).flat_map(|first| (56..64).map(move |length| (first, length)))
+        {
+            let message = |number: u64| {
+                [&[7; 36][..], &vec![b'x'; length], &(number * 503).to_be_bytes()].concat()
+            };
+            let [old, new] = [first, first + 1]
+                .map(|from| (from..from + 50).flat_map(message).collect::<Vec<_>>());
             let patch = between(&old, &new);
             assert!(patch.len() < 150, "{}", patch.len());
             assert_eq!(apply(&old, &patch), Some(new));
@@ -190,7 +209,10 @@ mod tests {
         for _ in 0..5_000 {
             let (mut new, at, letters) = (old.clone(), below(old.len() + 1), 1 + below(4));
             new.rotate_left(below(old.len() + 1));
-            new.splice(at..old.len().min(at + below(64)), (0..below(60)).map(|_| below(letters) as u8));
+            new.splice(
+                at..old.len().min(at + below(64)),
+                (0..below(60)).map(|_| below(letters) as u8),
+            );
             let patch = between(&old, &new);
             assert!(patch.len() <= whole(&new).len());
             assert_eq!(apply(&old, &patch).as_ref(), Some(&new));

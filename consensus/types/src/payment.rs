@@ -1,9 +1,10 @@
 //! A payment and its slot.
 //!
-//! Byte layout of a payment (all integers little endian): network u32 · payer key 32 B · seq u64 · payee address 32 B ·
-//! amount u64 · memo length u32 and that many bytes (≤ 64, or a [call](call_memo)) · nonce u64. Its id is the hash of these bytes in
-//! [`Domain::Payment`]; the payer signs the 32 bytes of the id with ed25519. A signed payment is the payment followed by
-//! the 64-byte signature.
+//! Byte layout of a payment (all integers little endian): network u32 · payer key 32 B · seq u64 ·
+//! payee address 32 B · amount u64 · memo length u32 and that many bytes (≤ 64, or a
+//! [call](call_memo)) · nonce u64. Its id is the hash of these bytes in [`Domain::Payment`]; the
+//! payer signs the 32 bytes of the id with ed25519. A signed payment is the payment followed by the
+//! 64-byte signature.
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
@@ -26,10 +27,12 @@ pub const MAX_PAYMENT_BYTES: usize = 4 + 32 + 8 + 32 + 8 + 4 + MAX_CALL_BYTES + 
 /// The first byte of a call. No UTF-8 text contains it.
 const CALL_MARK: u8 = 0xff;
 
-/// What a payer tells the payee: up to [`MAX_MEMO_BYTES`] free bytes, or a call if the payee is an object.
+/// What a payer tells the payee: up to [`MAX_MEMO_BYTES`] free bytes, or a call if the payee is an
+/// object.
 pub type Memo = Bounded<u8, MAX_CALL_BYTES>;
 
-/// The memo that calls a method of the payee: the byte 0xFF, the method as a u32, and the arguments. `None` if those are too long.
+/// The memo that calls a method of the payee: the byte 0xFF, the method as a u32, and the
+/// arguments. `None` if those are too long.
 #[must_use]
 pub fn call_memo(method: u32, arguments: &[u8]) -> Option<Memo> {
     Bounded::new([&[CALL_MARK], &method.to_le_bytes()[..], arguments].concat()).ok()
@@ -44,10 +47,12 @@ pub fn read_call(memo: &[u8]) -> Option<(u32, &[u8])> {
 
 /// Whether a payment to `payee` may have this memo.
 pub(crate) fn is_memo_for(payee: &Address, memo: &[u8]) -> bool {
-    memo.len() <= MAX_MEMO_BYTES || (memo.len() <= MAX_CALL_BYTES && payee.is_object() && read_call(memo).is_some())
+    memo.len() <= MAX_MEMO_BYTES
+        || (memo.len() <= MAX_CALL_BYTES && payee.is_object() && read_call(memo).is_some())
 }
 
-/// Hash of a payment without its signature: a second signature over the same payment is the same payment.
+/// Hash of a payment without its signature: a second signature over the same payment is the same
+/// payment.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
 pub struct PaymentId(pub Digest);
 
@@ -58,7 +63,8 @@ impl PaymentId {
         PaymentId(hash::hash_of(Domain::ObjectPayment, &(object, number)))
     }
 
-    /// The id of the reply to this payment. It hashes fewer bytes than [`PaymentId::of_message`], so the two never meet.
+    /// The id of the reply to this payment. It hashes fewer bytes than [`PaymentId::of_message`],
+    /// so the two never meet.
     #[must_use]
     pub fn reply(&self) -> PaymentId {
         PaymentId(hash::hash_of(Domain::ObjectPayment, self))
@@ -78,7 +84,9 @@ impl fmt::Display for PaymentId {
 }
 
 /// A payment's position in its payer's own order. At most one payment is ever kept per slot.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
+)]
 pub struct Slot {
     /// The payer's account.
     pub payer: Address,
@@ -101,8 +109,8 @@ pub struct Payment {
     pub amount: Amount,
     /// Free bytes for the payee, or a call.
     pub memo: Memo,
-    /// Any number. Wallets draw it at random, so that the receipt of an earlier payment with equal terms never fits a new one, even if an
-    /// endpoint has named an old seq.
+    /// Any number. Wallets draw it at random, so that the receipt of an earlier payment with equal
+    /// terms never fits a new one, even if an endpoint has named an old seq.
     pub nonce: u64,
 }
 
@@ -116,7 +124,10 @@ pub enum FormError {
     #[error("payer and payee are one account")]
     SelfPayment,
     /// Its memo has so many bytes.
-    #[error("the memo has {0} bytes, at most {MAX_MEMO_BYTES} are allowed, or {MAX_CALL_BYTES} in a call of an object")]
+    #[error(
+        "the memo has {0} bytes, at most {MAX_MEMO_BYTES} are allowed, or {MAX_CALL_BYTES} in a \
+         call of an object"
+    )]
     MemoTooLong(usize),
 }
 
@@ -124,7 +135,12 @@ pub enum FormError {
 ///
 /// # Errors
 /// [`FormError`].
-pub fn check_form(payer: &Address, payee: &Address, amount: Amount, memo: &[u8]) -> Result<(), FormError> {
+pub fn check_form(
+    payer: &Address,
+    payee: &Address,
+    amount: Amount,
+    memo: &[u8],
+) -> Result<(), FormError> {
     match () {
         () if amount == Amount::ZERO => Err(FormError::AmountZero),
         () if payer == payee => Err(FormError::SelfPayment),
@@ -136,7 +152,13 @@ pub fn check_form(payer: &Address, payee: &Address, amount: Amount, memo: &[u8])
 impl Payment {
     /// A payment with an empty memo and the nonce 0.
     #[must_use]
-    pub fn new(network: NetworkId, payer: PublicKey, seq: Seq, payee: Address, amount: Amount) -> Payment {
+    pub fn new(
+        network: NetworkId,
+        payer: PublicKey,
+        seq: Seq,
+        payee: Address,
+        amount: Amount,
+    ) -> Payment {
         Payment { network, payer, seq, payee, amount, memo: Bounded::default(), nonce: 0 }
     }
 
@@ -184,7 +206,8 @@ impl SignedPayment {
         self.payment.payer.verify(self.payment.id().0.as_bytes(), &self.signature)
     }
 
-    /// Hash as a leaf of a batch tree; commits to the signature too, so that a bad one is evidence against the gateway.
+    /// Hash as a leaf of a batch tree; commits to the signature too, so that a bad one is evidence
+    /// against the gateway.
     #[must_use]
     pub fn leaf(&self) -> Digest {
         hash::hash(Domain::BatchLeaf, &self.to_bytes())

@@ -15,9 +15,12 @@ mod seq;
 mod state;
 
 pub use entry::{
-    AccountProof, AccountProofError, MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES, MAX_VALUE_BYTES, ObjectProof,
-    VerifiedAccount, row_key, trie_key, value_digest,
+    AccountProof, AccountProofError, MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES,
+    MAX_VALUE_BYTES, ObjectProof, VerifiedAccount, row_key, trie_key, value_digest,
 };
-pub use record::{HistoryReceipt, HistoryReceiptError, MAX_HISTORY_RECEIPT_BYTES, RECORD_LEAF, RanOperation, Record};
+pub use record::{
+    HistoryReceipt, HistoryReceiptError, MAX_HISTORY_RECEIPT_BYTES, RECORD_LEAF, RanOperation,
+    Record,
+};
 pub use seq::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key};
 pub use state::{ACCOUNT_BYTES, Account, StateParts};

@@ -1,9 +1,9 @@
 //! Receipts: proof, checkable offline, that a payment is final.
 //!
-//! Byte layout: batch header · signed payment · batch path · count u32 and that many applied parts {replica u8, bits,
-//! open epoch u64, signature 64 B} · count u32 and that many hand-overs. Exactly q parts, replicas ascending, every one
-//! with the payment's bit set; every byte is hashed or signed or fixed by a rule, so flipping any bit makes verification
-//! fail.
+//! Byte layout: batch header · signed payment · batch path · count u32 and that many applied parts
+//! {replica u8, bits, open epoch u64, signature 64 B} · count u32 and that many hand-overs. Exactly
+//! q parts, replicas ascending, every one with the payment's bit set; every byte is hashed or
+//! signed or fixed by a rule, so flipping any bit makes verification fail.
 
 use crate::batch::{BatchHeader, BatchPath};
 use crate::codec::{Bounded, ascends};
@@ -43,11 +43,13 @@ pub struct Receipt {
     pub path: BatchPath,
     /// q applied signatures.
     pub applied: Bounded<AppliedPart, MAX_REPLICAS>,
-    /// The hand-overs from genesis to the committee that signed, and the one that has closed that committee, if it is known.
+    /// The hand-overs from genesis to the committee that signed, and the one that has closed that
+    /// committee, if it is known.
     pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
 }
 
-/// What a valid receipt shows. Comes only from [`Receipt::verify`], or from the history receipt of an archived payment.
+/// What a valid receipt shows. Comes only from [`Receipt::verify`], or from the history receipt of
+/// an archived payment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct FinalPayment {
@@ -57,7 +59,8 @@ pub struct FinalPayment {
 }
 
 impl FinalPayment {
-    /// A payment that a verified history receipt proves. `since` is the first epoch of the committee that has signed the receipt's header.
+    /// A payment that a verified history receipt proves. `since` is the first epoch of the
+    /// committee that has signed the receipt's header.
     pub(crate) fn archived(payment: SignedPayment, epoch: Epoch, since: Epoch) -> FinalPayment {
         FinalPayment { payment, epoch, served: (since, None) }
     }
@@ -104,7 +107,9 @@ pub enum ReceiptError {
     #[error("payer's signature does not verify")]
     Payer,
     /// Not exactly q distinct signers, ascending.
-    #[error("receipt carries {got} applied signatures, exactly {want} in ascending order are needed")]
+    #[error(
+        "receipt carries {got} applied signatures, exactly {want} in ascending order are needed"
+    )]
     Signers {
         /// Signatures given.
         got: usize,
@@ -131,24 +136,43 @@ impl Receipt {
     /// Checks everything, starting from the committee of the payer's shard as genesis names it.
     ///
     /// # Errors
-    /// [`ReceiptError`] naming the first fault. Cost: q + 1 ed25519 verifications, the path, and a header's signatures for each hand-over.
-    pub fn verify(&self, genesis: &Committee, checker: &dyn Checker) -> Result<FinalPayment, ReceiptError> {
-        let succession = Succession::verify(Arc::new(genesis.clone()), self.hand_overs.iter(), checker)?;
+    /// [`ReceiptError`] naming the first fault. Cost: q + 1 ed25519 verifications, the path, and a
+    /// header's signatures for each hand-over.
+    pub fn verify(
+        &self,
+        genesis: &Committee,
+        checker: &dyn Checker,
+    ) -> Result<FinalPayment, ReceiptError> {
+        let succession =
+            Succession::verify(Arc::new(genesis.clone()), self.hand_overs.iter(), checker)?;
         let mut last_two = succession.committees().rev().take(2);
-        let committee = last_two.find(|one| one.digest() == self.header.committee).ok_or(ReceiptError::Foreign)?;
+        let committee = last_two
+            .find(|one| one.digest() == self.header.committee)
+            .ok_or(ReceiptError::Foreign)?;
         let epoch = self.verify_signed_by(committee, checker)?;
-        let closed = succession.hand_over_after(committee.since()).map(|hand_over| hand_over.header.epoch);
+        let closed =
+            succession.hand_over_after(committee.since()).map(|hand_over| hand_over.header.epoch);
         // What the closing cut holds may be signed as applied after it, with the next epoch open.
         if let Some(closed) = closed.filter(|closed| epoch.0 > closed.0.saturating_add(1)) {
             return Err(ReceiptError::Closed { epoch, closed });
         }
-        Ok(FinalPayment { payment: self.payment.clone(), epoch, served: (committee.since(), closed) })
+        Ok(FinalPayment {
+            payment: self.payment.clone(),
+            epoch,
+            served: (committee.since(), closed),
+        })
     }
 
     /// Returns the largest open epoch among the signatures.
-    fn verify_signed_by(&self, committee: &Committee, checker: &dyn Checker) -> Result<Epoch, ReceiptError> {
+    fn verify_signed_by(
+        &self,
+        committee: &Committee,
+        checker: &dyn Checker,
+    ) -> Result<Epoch, ReceiptError> {
         let header = &self.header;
-        if header.network != committee.network() || header.shard != committee.shard() || !committee.has(header.gateway)
+        if header.network != committee.network()
+            || header.shard != committee.shard()
+            || !committee.has(header.gateway)
         {
             return Err(ReceiptError::Foreign);
         }
@@ -180,9 +204,9 @@ impl Receipt {
                 signature: part.signature,
             };
             let covers = part.bits.count() == header.count && part.bits.get(self.path.index);
-            let signed = committee
-                .keys(part.replica)
-                .is_some_and(|keys| checker.check(&keys.ed25519, &record.digest(), &part.signature));
+            let signed = committee.keys(part.replica).is_some_and(|keys| {
+                checker.check(&keys.ed25519, &record.digest(), &part.signature)
+            });
             if !covers || !signed {
                 return Err(ReceiptError::Applied(part.replica));
             }

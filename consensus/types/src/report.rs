@@ -7,20 +7,23 @@ use crate::hash::{self, Digest, Domain};
 use crate::limits::MAX_MESSAGE_BYTES;
 use crate::seat::{MAX_APPROVALS, Reconfiguration};
 use crate::{
-    BatchNumber, Bitmap, Canonical, DenseTime, Epoch, Lamport, LogPoint, NetworkId, ReplicaIndex, ShardAddress,
-    Signature, Slot, View,
+    BatchNumber, Bitmap, Canonical, DenseTime, Epoch, Lamport, LogPoint, NetworkId, ReplicaIndex,
+    ShardAddress, Signature, Slot, View,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 
 pub use crate::limits::MAX_SOURCES;
 
-/// Most batches that a report lists. A replica applies payments only through the batches in its window, which is no larger.
+/// Most batches that a report lists. A replica applies payments only through the batches in its
+/// window, which is no larger.
 pub const MAX_REPORT_BATCHES: usize = 2048;
 
-/// Most batches that a cut lists. A lying gateway can fill its part of each replica's window with other batches.
+/// Most batches that a cut lists. A lying gateway can fill its part of each replica's window with
+/// other batches.
 pub const MAX_CUT_BATCHES: usize = MAX_REPLICAS * MAX_REPORT_BATCHES;
 
-/// Most contested slots a report lists; the rest travel on to the next epoch. In large committees there may be room for fewer.
+/// Most contested slots a report lists; the rest travel on to the next epoch. In large committees
+/// there may be room for fewer.
 pub const MAX_CONTESTED: usize = 1024;
 
 /// Bytes that a contested slot takes in a report.
@@ -47,7 +50,8 @@ impl BatchBits {
     }
 }
 
-/// A point in the chain of a source shard's credits for this shard. The digest identifies all credits up to that point.
+/// A point in the chain of a source shard's credits for this shard. The digest identifies all
+/// credits up to that point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct SourceCount {
     /// The source.
@@ -87,11 +91,14 @@ pub struct Report {
     pub bits: Bounded<BatchBits, MAX_REPORT_BATCHES>,
     /// Slots for which the reporter knows two payments, ascending.
     pub contested: Bounded<Slot, MAX_CONTESTED>,
-    /// Credits that the reporter has verified and stored, and that the cut could consume. Ascending by source.
+    /// Credits that the reporter has verified and stored, and that the cut could consume. Ascending
+    /// by source.
     pub sources: Bounded<SourceCount, MAX_SOURCES>,
-    /// The highest Lamport time among the base and the batches, source headers and entry named here. A header that is far ahead does not count.
+    /// The highest Lamport time among the base and the batches, source headers and entry named
+    /// here. A header that is far ahead does not count.
     pub lamport: Lamport,
-    /// The highest dense time among them, and at least five seconds before the reporter's wall clock.
+    /// The highest dense time among them, and at least five seconds before the reporter's wall
+    /// clock.
     pub dense: DenseTime,
     /// The newest log entry that the reporter has signed a commit vote for.
     pub log: LogPoint,
@@ -103,25 +110,28 @@ pub struct Report {
     pub signature: Signature,
 }
 
-/// Most bytes of a proposal's value and reports together. The rest of a message is for its view changes.
+/// Most bytes of a proposal's value and reports together. The rest of a message is for its view
+/// changes.
 pub const MAX_PROPOSED_BYTES: usize = MAX_MESSAGE_BYTES - (64 << 10);
 
 /// Bytes of a value beside its batches and sources, most of them for void slots.
 const VALUE_BYTES: usize = 64 << 10;
 
-/// Bytes of a report for each batch that it may list. That is twice what a batch takes without its bitmap, which leaves room for all else.
+/// Bytes of a report for each batch that it may list. That is twice what a batch takes without its
+/// bitmap, which leaves room for all else.
 const BATCH_BYTES: usize = 96;
 
 impl Report {
-    /// Most bytes of a report in a committee with this `quorum`. A proposal with so many reports, their union, and the proposer's sources fits
-    /// one message.
+    /// Most bytes of a report in a committee with this `quorum`. A proposal with so many reports,
+    /// their union, and the proposer's sources fits one message.
     #[must_use]
     pub fn bytes_max(quorum: usize) -> usize {
         let parts = quorum.saturating_mul(2).saturating_add(1);
         (MAX_PROPOSED_BYTES - VALUE_BYTES).checked_div(parts).unwrap_or(0)
     }
 
-    /// Most batches that a report has room for in such a committee: [`MAX_REPORT_BATCHES`] up to 13 members, and 1,085 with 27.
+    /// Most batches that a report has room for in such a committee: [`MAX_REPORT_BATCHES`] up to 13
+    /// members, and 1,085 with 27.
     #[must_use]
     pub fn batches_max(quorum: usize) -> usize {
         (Report::bytes_max(quorum) / BATCH_BYTES).min(MAX_REPORT_BATCHES)
@@ -133,7 +143,15 @@ impl Report {
         hash::hash_of(
             Domain::Report,
             &(
-                (self.network, self.shard, self.committee, self.epoch, self.view, self.replica, self.base),
+                (
+                    self.network,
+                    self.shard,
+                    self.committee,
+                    self.epoch,
+                    self.view,
+                    self.replica,
+                    self.base,
+                ),
                 (&self.bits, &self.contested, &self.sources, self.lamport, self.dense),
                 (self.log, self.doubt, &self.approvals),
             ),

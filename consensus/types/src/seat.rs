@@ -1,4 +1,5 @@
-//! Changes of a shard's committee, rules and budgets, and the records by which anybody can follow them from genesis on.
+//! Changes of a shard's committee, rules and budgets, and the records by which anybody can follow
+//! them from genesis on.
 //!
 //! A *seat* is an index of a committee. Its keys can be replaced; the number of seats stays.
 
@@ -30,7 +31,8 @@ pub struct SeatChange {
     pub new: ReplicaKeys,
 }
 
-/// What the operators of a quorum can change. One cut announces it, and it holds after the next cut.
+/// What the operators of a quorum can change. One cut announces it, and it holds after the next
+/// cut.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Reconfiguration {
     /// The keys of a seat.
@@ -51,15 +53,17 @@ impl Reconfiguration {
         }
     }
 
-    /// The seat that has no say in it. In a committee of three that is the replaced one: a thief of its key and an absent replica would be a
-    /// quorum. Larger committees bear a thief as one of their liars.
+    /// The seat that has no say in it. In a committee of three that is the replaced one: a thief of
+    /// its key and an absent replica would be a quorum. Larger committees bear a thief as one of
+    /// their liars.
     #[must_use]
     pub fn left_out(&self, committee: &Committee) -> Option<ReplicaIndex> {
         self.seat().filter(|_| committee.liars() == 0)
     }
 }
 
-/// Proof that a committee has closed, and who follows it. About 1.2 KB for three members, 3 KB for nine.
+/// Proof that a committee has closed, and who follows it. About 1.2 KB for three members, 3 KB for
+/// nine.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct HandOver {
     /// The last header of the old committee. Its `next` names the new one.
@@ -80,8 +84,12 @@ pub enum SeatError {
     /// The members are no committee.
     #[error("the new members are no committee")]
     Members(#[from] CommitteeError),
-    /// The members are not those that the header names, or differ from the old ones in more than one seat.
-    #[error("the new members are not the old ones with one seat replaced, as the closing header names them")]
+    /// The members are not those that the header names, or differ from the old ones in more than
+    /// one seat.
+    #[error(
+        "the new members are not the old ones with one seat replaced, as the closing header names \
+         them"
+    )]
     Next,
     /// A committee of three has closed with the signature of the replaced seat.
     #[error("seat {0} has signed its own replacement; in a committee of three both others must")]
@@ -105,7 +113,8 @@ impl HandOver {
     pub fn successor(&self) -> Result<Committee, SeatError> {
         let header = &self.header;
         let since = header.epoch.next().ok_or(SeatError::Next)?;
-        let next = Committee::from_epoch(header.network, header.shard, since, self.members.to_vec())?;
+        let next =
+            Committee::from_epoch(header.network, header.shard, since, self.members.to_vec())?;
         if next.element() == header.next { Ok(next) } else { Err(SeatError::Next) }
     }
 
@@ -117,7 +126,9 @@ impl HandOver {
         self.header.check_quorum(&self.signatures, old, checker)?;
         let next = self.successor()?;
         let mut replaced = old.indices().filter(|seat| old.keys(*seat) != next.keys(*seat));
-        let (Some(seat), None, true) = (replaced.next(), replaced.next(), next.size() == old.size()) else {
+        let (Some(seat), None, true) =
+            (replaced.next(), replaced.next(), next.size() == old.size())
+        else {
             return Err(SeatError::Next);
         };
         if old.liars() == 0 && self.signatures.iter().any(|signature| signature.replica == seat) {
@@ -156,13 +167,19 @@ impl Succession {
         Ok(succession)
     }
 
-    /// The same for hand-overs that were verified before they were stored. Stops where one is missing.
+    /// The same for hand-overs that were verified before they were stored. Stops where one is
+    /// missing.
     #[must_use]
-    pub fn restore(genesis: Arc<Committee>, hand_overs: impl IntoIterator<Item = HandOver>) -> Succession {
+    pub fn restore(
+        genesis: Arc<Committee>,
+        hand_overs: impl IntoIterator<Item = HandOver>,
+    ) -> Succession {
         let mut succession = Succession::new(genesis);
         for hand_over in hand_overs {
             match hand_over.successor() {
-                Ok(next) if hand_over.header.is_of(&succession.newest) => succession.close(hand_over, next),
+                Ok(next) if hand_over.header.is_of(&succession.newest) => {
+                    succession.close(hand_over, next)
+                }
                 _ => break,
             }
         }

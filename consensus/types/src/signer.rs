@@ -1,10 +1,13 @@
 //! Traits between protocol code and signature schemes.
 //!
-//! The daemon uses [`RealChecker`] and real secrets. The simulator puts a keyed hash behind the same two traits, because
-//! 200 seeds of real elliptic-curve arithmetic cost minutes and test nothing about the protocol.
+//! The daemon uses [`RealChecker`] and real secrets. The simulator puts a keyed hash behind the
+//! same two traits, because 200 seeds of real elliptic-curve arithmetic cost minutes and test
+//! nothing about the protocol.
 
 use crate::crypto::{Field, JubKeyCache, JubSecretKey, KeyCache, SecretKey};
-use crate::{Digest, JubPublicKey, JubSignature, PublicKey, ReplicaKeys, Signature, SnapshotHeader};
+use crate::{
+    Digest, JubPublicKey, JubSignature, PublicKey, ReplicaKeys, Signature, SnapshotHeader,
+};
 
 /// Signs as one replica.
 pub trait Signer: Send {
@@ -58,11 +61,13 @@ pub trait Checker: Send + Sync {
     fn check(&self, key: &PublicKey, digest: &Digest, signature: &Signature) -> bool;
     /// EdDSA-Poseidon on BabyJubJub.
     fn check_jub(&self, key: &JubPublicKey, message: &Field, signature: &JubSignature) -> bool;
-    /// What is signed of a header with BabyJubJub: its Poseidon digest, which circuits can work out. A stand-in may take a cheaper one.
+    /// What is signed of a header with BabyJubJub: its Poseidon digest, which circuits can work
+    /// out. A stand-in may take a cheaper one.
     fn header_message(&self, header: &SnapshotHeader) -> Field {
         header.poseidon()
     }
-    /// As [`Checker::check`], for the key of a committee's member: there are few of them, and they sign all the time.
+    /// As [`Checker::check`], for the key of a committee's member: there are few of them, and they
+    /// sign all the time.
     fn check_member(&self, key: &PublicKey, digest: &Digest, signature: &Signature) -> bool {
         self.check(key, digest, signature)
     }
@@ -97,7 +102,8 @@ impl Checker for RealChecker {
     }
 }
 
-/// The real schemes, and a bounded memory of keys: what a replica uses, which sees the same keys again and again.
+/// The real schemes, and a bounded memory of keys: what a replica uses, which sees the same keys
+/// again and again.
 ///
 /// Answers what [`RealChecker`] answers.
 #[derive(Debug)]
@@ -106,12 +112,13 @@ pub struct CachedChecker {
     committees: JubKeyCache,
 }
 
-/// Keys of committees that are remembered: those of 27 shards with 9 replicas each, mostly; 1 MiB for them.
+/// Keys of committees that are remembered: those of 27 shards with 9 replicas each, mostly; 1 MiB
+/// for them.
 const COMMITTEE_KEYS: usize = 1024;
 
 impl CachedChecker {
-    /// Remembers up to `keys` keys of payers and replicas, about 220 bytes each, allocated at once; and what headers are checked with, 4 KiB for
-    /// each member of a committee that has signed one.
+    /// Remembers up to `keys` keys of payers and replicas, about 220 bytes each, allocated at once;
+    /// and what headers are checked with, 4 KiB for each member of a committee that has signed one.
     #[must_use]
     pub fn new(keys: usize) -> CachedChecker {
         CachedChecker { keys: KeyCache::new(keys), committees: JubKeyCache::new(COMMITTEE_KEYS) }

@@ -1,6 +1,11 @@
-//! Every record that is hashed or signed, compared with `vectors/records.json`. `consensus/vectors/vectors_types.py` recomputes that file
-//! from the written rules.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+//! Every record that is hashed or signed, compared with `vectors/records.json`.
+//! `consensus/vectors/vectors_types.py` recomputes that file from the written rules.
+#![allow(
+    clippy::unwrap_used,
+    clippy::indexing_slicing,
+    clippy::arithmetic_side_effects,
+    reason = "tests"
+)]
 
 #[path = "../../crypto/tests/vectors/values.rs"]
 mod values;
@@ -28,7 +33,8 @@ fn field(value: &Value, name: &str) -> Field {
     Field::from_decimal(text(value, name)).unwrap()
 }
 
-/// Decodes, and checks that encoding gives the same bytes back and that no shorter or longer input is taken.
+/// Decodes, and checks that encoding gives the same bytes back and that no shorter or longer input
+/// is taken.
 fn exact<T: Canonical>(bytes: &[u8]) -> T {
     let value = T::from_bytes(bytes, bytes.len()).unwrap();
     assert_eq!(value.to_bytes(), bytes);
@@ -67,10 +73,13 @@ fn check_committee(file: &Value) -> Committee {
     let row = &file["committee"];
     let members: Bounded<ReplicaKeys, 27> = exact(&data(row, "members"));
     for (i, keys) in (0..).zip(members.iter()) {
-        let (ed25519, jub) = (SecretKey::from_seed([0x10 + i; 32]), JubSecretKey::from_seed([0x20 + i; 32]));
+        let (ed25519, jub) =
+            (SecretKey::from_seed([0x10 + i; 32]), JubSecretKey::from_seed([0x20 + i; 32]));
         assert_eq!(*keys, ReplicaKeys::prove(&ed25519, &jub));
     }
-    let committee = Committee::new(NetworkId(7), text(row, "shard").parse().unwrap(), members.into_inner()).unwrap();
+    let committee =
+        Committee::new(NetworkId(7), text(row, "shard").parse().unwrap(), members.into_inner())
+            .unwrap();
     assert_eq!(committee.digest().to_hex(), text(row, "digest"));
     assert_eq!(committee.element().to_decimal(), text(row, "element"));
     committee
@@ -91,24 +100,42 @@ fn records() {
     assert_eq!(*batch.payments, *payments);
     assert_eq!(batch::root(&leaves).to_hex(), text(row, "root"));
     assert_eq!(header.digest().to_hex(), text(row, "digest"));
-    assert_eq!((header.network, header.shard, header.committee), (NetworkId(7), shard, committee.digest()));
+    assert_eq!(
+        (header.network, header.shard, header.committee),
+        (NetworkId(7), shard, committee.digest())
+    );
     assert_eq!((header.gateway, header.number, header.count), (ReplicaIndex(1), BatchNumber(5), 3));
-    let dense = DenseTime { time_us: 1_770_000_000_000_000, shard: shard.index(), replica: 1, counter: 3 };
+    let dense =
+        DenseTime { time_us: 1_770_000_000_000_000, shard: shard.index(), replica: 1, counter: 3 };
     assert_eq!((header.lamport, header.dense), (Lamport(99), dense));
-    assert!(committee.keys(header.gateway).unwrap().ed25519.verify(header.digest().as_bytes(), &batch.signature));
+    assert!(
+        committee
+            .keys(header.gateway)
+            .unwrap()
+            .ed25519
+            .verify(header.digest().as_bytes(), &batch.signature)
+    );
 
-    for (row, (replica, bits)) in rows(&file, "votes").iter().zip([(0, [true; 3]), (2, [false, true, true])]) {
+    for (row, (replica, bits)) in
+        rows(&file, "votes").iter().zip([(0, [true; 3]), (2, [false, true, true])])
+    {
         let vote: Vote = exact(&data(row, "bytes"));
         assert_eq!(vote.digest().to_hex(), text(row, "digest"));
         assert_eq!(vote.bits, Bitmap::from_fn(3, |i| bits[usize::from(i)]));
-        assert_eq!((vote.replica, vote.header, vote.number), (ReplicaIndex(replica), header.digest(), BatchNumber(5)));
+        assert_eq!(
+            (vote.replica, vote.header, vote.number),
+            (ReplicaIndex(replica), header.digest(), BatchNumber(5))
+        );
         let key = SecretKey::from_seed([0x10 + replica; 32]);
         assert_eq!(vote.signature, key.sign(vote.digest().as_bytes()));
     }
     for (row, replica) in rows(&file, "applied").iter().zip([0u8, 2]) {
         let applied: Applied = exact(&data(row, "bytes"));
         assert_eq!(applied.digest().to_hex(), text(row, "digest"));
-        assert_eq!((applied.replica, applied.open_epoch), (ReplicaIndex(replica), Epoch(4 + u64::from(replica))));
+        assert_eq!(
+            (applied.replica, applied.open_epoch),
+            (ReplicaIndex(replica), Epoch(4 + u64::from(replica)))
+        );
         let key = SecretKey::from_seed([0x10 + replica; 32]);
         assert_eq!(applied.signature, key.sign(applied.digest().as_bytes()));
     }
@@ -127,11 +154,14 @@ fn records() {
 fn receipt_with_any_bit_flipped_is_refused() {
     let file = read();
     let committee = check_committee(&file);
-    // The second has a hand-over before its committee and one after it. Those take milliseconds, so one bit of each byte has to do.
+    // The second has a hand-over before its committee and one after it. Those take milliseconds, so
+    // one bit of each byte has to do.
     let (plain, later) = (&rows(&file, "receipts")[0], &rows(&file["seats"], "receipts")[1]);
     for (bytes, step) in [(data(plain, "bytes"), 1), (data(later, "bytes"), 8)] {
         assert!(bytes.len() <= MAX_RECEIPT_BYTES);
-        for (position, bit) in (0..bytes.len()).flat_map(|at| (at % step..8).step_by(step).map(move |bit| (at, bit))) {
+        for (position, bit) in
+            (0..bytes.len()).flat_map(|at| (at % step..8).step_by(step).map(move |bit| (at, bit)))
+        {
             let mut changed = bytes.clone();
             changed[position] ^= 1 << bit;
             let refused = match Receipt::from_bytes(&changed, MAX_RECEIPT_BYTES) {
@@ -151,7 +181,10 @@ fn snapshot_header() {
     let header: SnapshotHeader = exact(&data(row, "bytes"));
     assert_eq!(header.digest().to_hex(), text(row, "digest"));
     assert_eq!(header.poseidon(), field(row, "poseidon"));
-    assert_eq!((header.epoch, header.supply, header.lamport), (Epoch(3), Amount(10u64.pow(15)), Lamport(1234)));
+    assert_eq!(
+        (header.epoch, header.supply, header.lamport),
+        (Epoch(3), Amount(10u64.pow(15)), Lamport(1234))
+    );
     let [[first, second]] = header.levels.levels.as_slice() else { panic!("one level") };
     assert_eq!((first.sent, first.received, first.epoch), ((1 << 64) + 1, 5, 2));
     assert_eq!((second.sent, second.received, second.epoch), (0, 1 << 127, 1));
@@ -174,7 +207,8 @@ fn claim_of_a_triangle() {
 fn seat_records() {
     let file = read();
     let (genesis, seats) = (check_committee(&file), &file["seats"]);
-    let bytes = rows(seats, "hand_overs").iter().map(|text| hex::decode(text.as_str().unwrap()).unwrap());
+    let bytes =
+        rows(seats, "hand_overs").iter().map(|text| hex::decode(text.as_str().unwrap()).unwrap());
     let hand_overs: Vec<HandOver> = bytes.map(|bytes| exact(&bytes)).collect();
     let succession = Succession::verify(genesis.clone().into(), &hand_overs, &RealChecker).unwrap();
     assert_eq!(succession.committees().count(), rows(seats, "receipts").len());
@@ -182,14 +216,24 @@ fn seat_records() {
         assert_eq!(committee.digest().to_hex(), text(row, "committee"));
         let shown = exact::<Receipt>(&data(row, "bytes")).verify(&genesis, &RealChecker).unwrap();
         let epoch = |name: &str| row[name].as_u64().map(Epoch);
-        assert_eq!((Some(shown.epoch()), shown.served()), (epoch("epoch"), (epoch("since").unwrap(), epoch("until"))));
+        assert_eq!(
+            (Some(shown.epoch()), shown.served()),
+            (epoch("epoch"), (epoch("since").unwrap(), epoch("until")))
+        );
     }
     let (seat, new) = (ReplicaIndex(2), hand_overs[0].members[2].clone());
-    let change = Reconfiguration::Seat(Box::new(SeatChange { seat, old: genesis.members()[2].ed25519, new }));
+    let change = Reconfiguration::Seat(Box::new(SeatChange {
+        seat,
+        old: genesis.members()[2].ed25519,
+        new,
+    }));
     let report: report::Report = exact(&data(&seats["report"], "bytes"));
     assert_eq!(report.digest().to_hex(), text(&seats["report"], "digest"));
     assert_eq!(*report.approvals, [change.clone(), Reconfiguration::Rules(Rules(2))]);
-    assert!(report.is_well_formed() && genesis.members()[1].ed25519.verify(&report.digest().0, &report.signature));
+    assert!(
+        report.is_well_formed()
+            && genesis.members()[1].ed25519.verify(&report.digest().0, &report.signature)
+    );
     let value: CutValue = exact(&data(&seats["value"], "bytes"));
     assert_eq!(value.digest().to_hex(), text(&seats["value"], "digest"));
     assert_eq!(value.announced, Some(change));
@@ -202,23 +246,36 @@ fn receipt_needs_the_hand_overs_of_its_committee_and_no_others() {
     let receipts: Vec<Receipt> =
         rows(&file["seats"], "receipts").iter().map(|row| exact(&data(row, "bytes"))).collect();
     let with = |receipt: &Receipt, numbers: &[usize]| {
-        let hand_overs = Bounded::truncated(numbers.iter().map(|at| receipts[2].hand_overs[*at].clone()).collect());
-        Receipt { hand_overs, ..receipt.clone() }.verify(&genesis, &RealChecker).map(|shown| shown.served())
+        let hand_overs = Bounded::truncated(
+            numbers.iter().map(|at| receipts[2].hand_overs[*at].clone()).collect(),
+        );
+        Receipt { hand_overs, ..receipt.clone() }
+            .verify(&genesis, &RealChecker)
+            .map(|shown| shown.served())
     };
     // As it was made while its committee served.
     assert_eq!(with(&receipts[1], &[0]), Ok((Epoch(4), None)));
     assert_eq!(with(&receipts[1], &[]), Err(ReceiptError::Foreign));
     assert_eq!(with(&receipts[0], &[0, 1]), Err(ReceiptError::Foreign));
     for numbers in [&[1][..], &[1, 0], &[0, 0]] {
-        assert!(matches!(with(&receipts[2], numbers), Err(ReceiptError::HandOver(_))), "{numbers:?}");
+        assert!(
+            matches!(with(&receipts[2], numbers), Err(ReceiptError::HandOver(_))),
+            "{numbers:?}"
+        );
     }
     // The first committee signs on after it has closed.
     let mut late = receipts[0].clone();
     let mut parts = late.applied.to_vec();
     parts[0].open_epoch = Epoch(5);
     let AppliedPart { replica, bits, open_epoch, signature } = parts[0].clone();
-    let applied =
-        Applied { committee: genesis.digest(), header: late.header.digest(), replica, bits, open_epoch, signature };
+    let applied = Applied {
+        committee: genesis.digest(),
+        header: late.header.digest(),
+        replica,
+        bits,
+        open_epoch,
+        signature,
+    };
     parts[0].signature = SecretKey::from_seed([0x10; 32]).sign(&applied.digest().0);
     late.applied = Bounded::truncated(parts);
     assert_eq!(with(&late, &[0]), Err(ReceiptError::Closed { epoch: Epoch(5), closed: Epoch(3) }));
@@ -254,7 +311,10 @@ fn log_records() {
     assert!(keys.ed25519.verify(header.digest().as_bytes(), &entry.signed.signature));
     let vote: LogVote = exact(&data(&row["vote"], "bytes"));
     assert_eq!(vote.digest().to_hex(), text(&row["vote"], "digest"));
-    assert_eq!((vote.point.entry, vote.phase, vote.replica), (header.digest(), Phase::Commit, ReplicaIndex(1)));
+    assert_eq!(
+        (vote.point.entry, vote.phase, vote.replica),
+        (header.digest(), Phase::Commit, ReplicaIndex(1))
+    );
     assert!(keys.ed25519.verify(vote.digest().as_bytes(), &vote.signature));
 }
 
@@ -264,19 +324,33 @@ fn history_records_and_parcels() {
     use smt_types::proof::Record;
     let ([payer, payee], seq) = ([1, 2].map(|byte| Address::of_object([byte; 32])), Seq(5));
     let content = Content::Memo(smt_types::payment::call_memo(2, &[0x81, 7]).unwrap());
-    let message =
-        Credit { payer, seq, payment: PaymentId::of_message(&payer, seq), payee, amount: Amount(100), content };
+    let message = Credit {
+        payer,
+        seq,
+        payment: PaymentId::of_message(&payer, seq),
+        payee,
+        amount: Amount(100),
+        content,
+    };
     let answer = message.reply(Amount::ZERO, Content::Answer(Bounded::truncated(vec![0xf6])));
     let credits = [message.clone(), answer, message.refused("sold_out", "too late")];
     let first = Parcel::new(Channel::default(), credits[..1].to_vec()).unwrap().after();
     let second = Parcel::new(first, credits[1..].to_vec()).unwrap().after();
-    assert!(rows(&read()["log"], "chains").iter().eq([first, second].map(|after| after.chain.to_hex()).iter()));
+    assert!(
+        rows(&read()["log"], "chains")
+            .iter()
+            .eq([first, second].map(|after| after.chain.to_hex()).iter())
+    );
     let credits = credits.map(Record::Credit);
-    let failure = Failure { cause: Cause::Refused, kind: "sold_out".into(), text: "any text".into() };
+    let failure =
+        Failure { cause: Cause::Refused, kind: "sold_out".into(), text: "any text".into() };
     let (id, events) = (OperationId(Digest([3; 32])), [(payer, "sold".to_owned(), vec![7])]);
-    let operations =
-        [Record::of_operation(id, 77, &Ok(vec![0xf6]), &events), Record::of_operation(id, 77, &Err(failure), &[])];
-    let keys: Vec<String> = credits.iter().chain(&operations).map(|record| Digest(record.key()).to_hex()).collect();
+    let operations = [
+        Record::of_operation(id, 77, &Ok(vec![0xf6]), &events),
+        Record::of_operation(id, 77, &Err(failure), &[]),
+    ];
+    let keys: Vec<String> =
+        credits.iter().chain(&operations).map(|record| Digest(record.key()).to_hex()).collect();
     assert!(rows(&read()["log"], "records").iter().eq(keys.iter()));
 }
 

@@ -37,7 +37,8 @@ pub struct Attack {
     pub weight: u32,
     /// Whether it reads nothing.
     pub deaf: bool,
-    /// The `n`th piece on a connection: frames as they are on a socket and in the multiplexer, else what goes over the stream.
+    /// The `n`th piece on a connection: frames as they are on a socket and in the multiplexer, else
+    /// what goes over the stream.
     pub piece: fn(&Material, u32) -> Vec<u8>,
 }
 
@@ -67,18 +68,30 @@ pub const ATTACKS: &[Attack] = &[
     Attack {
         weight: 200,
         ..attack("first frame over the window", "GHSA-vxx9-2994-q338", Ground::Yamux, |_, n| {
-            data(SYN, stream(n), &vec![0; usize::try_from(CREDIT).unwrap_or_default().saturating_add(1)])
+            data(
+                SYN,
+                stream(n),
+                &vec![0; usize::try_from(CREDIT).unwrap_or_default().saturating_add(1)],
+            )
         })
     },
-    attack("window of 2^32 − 1, again and again", "GHSA-4w32-2493-32g7", Ground::Yamux, |_, n| match n {
-        0 => data(SYN, 1, &[]),
-        _ => header(WINDOW, 0, 1, u32::MAX),
-    }),
+    attack(
+        "window of 2^32 − 1, again and again",
+        "GHSA-4w32-2493-32g7",
+        Ground::Yamux,
+        |_, n| match n {
+            0 => data(SYN, 1, &[]),
+            _ => header(WINDOW, 0, 1, u32::MAX),
+        },
+    ),
     Attack {
         deaf: true,
-        ..attack("pings whose answers nobody reads", "GHSA-3999-5ffv-wp2r", Ground::Yamux, |_, n| {
-            header(PING, SYN, 0, n)
-        })
+        ..attack(
+            "pings whose answers nobody reads",
+            "GHSA-3999-5ffv-wp2r",
+            Ground::Yamux,
+            |_, n| header(PING, SYN, 0, n),
+        )
     },
     // The shape of HTTP/2's rapid reset.
     attack("streams opened and reset", "CVE-2023-44487", Ground::Yamux, |_, n| {
@@ -102,16 +115,34 @@ pub const ATTACKS: &[Attack] = &[
         Ground::Gossip,
         |_, n| control(if n % 2 == 0 { 3 } else { 4 }, &field(1, format!("topic {n}").as_bytes())),
     ),
-    attack("gossip: PRUNE for ever", "GHSA-gc42-3jg7-rxr2, GHSA-xqmp-fxgv-xvq5", Ground::Gossip, |material, n| {
-        // The maximum, and a value that makes the next sum overflow.
-        let seconds = if n % 2 == 0 { u64::MAX } else { i64::MAX.unsigned_abs().saturating_sub(u64::from(n) << 20) };
-        control(4, &[field(1, material.topic.as_bytes()), number(3, seconds)].concat())
+    attack(
+        "gossip: PRUNE for ever",
+        "GHSA-gc42-3jg7-rxr2, GHSA-xqmp-fxgv-xvq5",
+        Ground::Gossip,
+        |material, n| {
+            // The maximum, and a value that makes the next sum overflow.
+            let seconds = if n % 2 == 0 {
+                u64::MAX
+            } else {
+                i64::MAX.unsigned_abs().saturating_sub(u64::from(n) << 20)
+            };
+            control(4, &[field(1, material.topic.as_bytes()), number(3, seconds)].concat())
+        },
+    ),
+    attack(
+        "gossip: subscriptions by the hundred",
+        "GHSA-4f8r-922h-2vgv",
+        Ground::Gossip,
+        |_, n| {
+            let topics = (0..IDS).map(|i| {
+                field(1, &[number(1, 1), field(2, format!("{n} {i}").as_bytes())].concat())
+            });
+            topics.flatten().collect()
+        },
+    ),
+    attack("gossip: no protobuf", "", Ground::Gossip, |_, n| {
+        vec![0xff; usize::try_from(n % 500).unwrap_or_default()]
     }),
-    attack("gossip: subscriptions by the hundred", "GHSA-4f8r-922h-2vgv", Ground::Gossip, |_, n| {
-        let topics = (0..IDS).map(|i| field(1, &[number(1, 1), field(2, format!("{n} {i}").as_bytes())].concat()));
-        topics.flatten().collect()
-    }),
-    attack("gossip: no protobuf", "", Ground::Gossip, |_, n| vec![0xff; usize::try_from(n % 500).unwrap_or_default()]),
     Attack {
         weight: 10,
         ..attack("gossip: 100 KiB at once", "", Ground::Gossip, |material, _| {
@@ -121,7 +152,10 @@ pub const ATTACKS: &[Attack] = &[
     attack("messages of noise", "", Ground::Messages, |_, n| message(&n.to_le_bytes().repeat(50))),
     attack("messages over 4 MiB", "", Ground::Messages, |_, _| vec![1, 0, 64, 0, 0, 0, 0, 0, 0]),
     attack("false headers and old epochs", "", Ground::Messages, |material, n| {
-        let index = usize::try_from(n).unwrap_or_default().checked_rem(material.messages.len()).unwrap_or_default();
+        let index = usize::try_from(n)
+            .unwrap_or_default()
+            .checked_rem(material.messages.len())
+            .unwrap_or_default();
         message(material.messages.get(index).map_or(&[], Vec::as_slice))
     }),
 ];

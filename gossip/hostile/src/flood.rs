@@ -107,7 +107,8 @@ impl Pace {
 }
 
 impl Hostile {
-    /// Attacks `victims` in turn, each with all of `attacks`, `turn` long each, at `rate` frames a second in all, until `stop`.
+    /// Attacks `victims` in turn, each with all of `attacks`, `turn` long each, at `rate` frames a
+    /// second in all, until `stop`.
     pub async fn flood(
         &self,
         victims: &[PeerAddr],
@@ -118,14 +119,16 @@ impl Hostile {
     ) -> BTreeMap<&'static str, Tally> {
         let mut tallies = BTreeMap::new();
         let mut pace = Pace { rate, last: Instant::now(), due: 0.0 };
-        let turns = victims.iter().flat_map(|victim| attacks.iter().map(move |attack| (victim, *attack)));
+        let turns =
+            victims.iter().flat_map(|victim| attacks.iter().map(move |attack| (victim, *attack)));
         for (victim, attack) in turns.cycle() {
             if stop.load(Ordering::Relaxed) {
                 break;
             }
             let tally = tallies.entry(attack.name).or_default();
             let end = Instant::now().checked_add(turn);
-            let is_over = || stop.load(Ordering::Relaxed) || end.is_none_or(|end| Instant::now() >= end);
+            let is_over =
+                || stop.load(Ordering::Relaxed) || end.is_none_or(|end| Instant::now() >= end);
             if attack.ground == Ground::Socket {
                 self.knock(attack, victim, &mut pace, &is_over, tally).await;
             } else {

@@ -1,7 +1,7 @@
 //! A hostile peer: it does a normal handshake and then sends what no honest peer sends.
 //!
-//! `gossip/tests/hostile.rs` attacks a whole swarm with it. It writes the frames above Noise and the handshake by hand ([`wire`]), since
-//! libp2p's own code cannot send false ones.
+//! `gossip/tests/hostile.rs` attacks a whole swarm with it. It writes the frames above Noise and
+//! the handshake by hand ([`wire`]), since libp2p's own code cannot send false ones.
 //!
 //! | module | holds |
 //! | --- | --- |

@@ -1,4 +1,5 @@
-//! One connection, below the multiplexer: Noise and the hello are done as anybody does them, frames are written by hand.
+//! One connection, below the multiplexer: Noise and the hello are done as anybody does them, frames
+//! are written by hand.
 
 use std::{
     io,
@@ -13,7 +14,10 @@ use futures::{
     AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt,
     io::{ReadHalf, WriteHalf},
 };
-use libp2p::{Multiaddr, core::upgrade::OutboundConnectionUpgrade, multiaddr::Protocol, noise, tcp::tokio::TcpStream};
+use libp2p::{
+    Multiaddr, core::upgrade::OutboundConnectionUpgrade, multiaddr::Protocol, noise,
+    tcp::tokio::TcpStream,
+};
 use multistream_select::{Version, dialer_select_proto};
 use smt_gossip::{PeerAddr, untrusted};
 use tokio::task::JoinHandle;
@@ -67,7 +71,10 @@ pub fn socket(addr: &Multiaddr) -> io::Result<SocketAddr> {
     match (parts.next(), parts.next()) {
         (Some(Protocol::Ip4(ip)), Some(Protocol::Tcp(port))) => Ok((ip, port).into()),
         (Some(Protocol::Ip6(ip)), Some(Protocol::Tcp(port))) => Ok((ip, port).into()),
-        _ => Err(io::Error::new(io::ErrorKind::InvalidInput, format!("{addr} is no address of a socket"))),
+        _ => Err(io::Error::new(
+            io::ErrorKind::InvalidInput,
+            format!("{addr} is no address of a socket"),
+        )),
     }
 }
 
@@ -80,12 +87,14 @@ impl Line {
         let io = tokio::net::TcpStream::connect(socket(&to.addr)?).await?;
         io.set_nodelay(true)?;
         let failed = |error: &dyn std::fmt::Display| io::Error::other(error.to_string());
-        let (name, io) =
-            dialer_select_proto(TcpStream(io), ["/noise"], Version::V1Lazy).await.map_err(|error| failed(&error))?;
+        let (name, io) = dialer_select_proto(TcpStream(io), ["/noise"], Version::V1Lazy)
+            .await
+            .map_err(|error| failed(&error))?;
         let noise = noise::Config::new(&who.keypair).map_err(|error| failed(&error))?;
         let (_, io) = noise.upgrade_outbound(io, name).await.map_err(|error| failed(&error))?;
-        let (_, mut io) =
-            dialer_select_proto(io, [untrusted::HELLO], Version::V1Lazy).await.map_err(|error| failed(&error))?;
+        let (_, mut io) = dialer_select_proto(io, [untrusted::HELLO], Version::V1Lazy)
+            .await
+            .map_err(|error| failed(&error))?;
         let local = who.keypair.public().to_peer_id();
         let hello = untrusted::greet(&mut io, &who.network, who.admission.as_ref(), local, to.peer);
         hello.await.map_err(|error| failed(&error))?;
@@ -124,7 +133,8 @@ impl Line {
         let id = self.streams.wrapping_mul(2).wrapping_add(1);
         self.streams = self.streams.wrapping_add(1);
         let hello = proposal(protocol);
-        let credit = i64::from(CREDIT).saturating_sub(i64::try_from(hello.len()).unwrap_or(i64::MAX));
+        let credit =
+            i64::from(CREDIT).saturating_sub(i64::try_from(hello.len()).unwrap_or(i64::MAX));
         self.heard.credit.store(credit, Ordering::Relaxed);
         self.heard.stream.store(id, Ordering::Relaxed);
         self.write(&data(SYN, id, &hello)).await
@@ -160,11 +170,13 @@ async fn hear(read: &mut ReadHalf<Box<dyn Wire>>, heard: &Heard) -> io::Result<(
     loop {
         read.read_exact(&mut header).await?;
         let [_, kind, flag_high, flag_low, s0, s1, s2, s3, l0, l1, l2, l3] = header;
-        let (flags, stream) = (u16::from_be_bytes([flag_high, flag_low]), u32::from_be_bytes([s0, s1, s2, s3]));
+        let (flags, stream) =
+            (u16::from_be_bytes([flag_high, flag_low]), u32::from_be_bytes([s0, s1, s2, s3]));
         let length = u32::from_be_bytes([l0, l1, l2, l3]);
         let is_ours = stream == heard.stream.load(Ordering::Relaxed);
         if kind == DATA {
-            futures::io::copy((&mut *read).take(u64::from(length)), &mut futures::io::sink()).await?;
+            futures::io::copy((&mut *read).take(u64::from(length)), &mut futures::io::sink())
+                .await?;
         }
         if kind == WINDOW && is_ours {
             heard.credit.fetch_add(i64::from(length), Ordering::Relaxed);

@@ -45,10 +45,14 @@ pub fn data(flags: u16, stream: u32, body: &[u8]) -> Vec<u8> {
     [header(DATA, flags, stream, length), body.to_vec()].concat()
 }
 
-/// What opens a stream's talk: the negotiation's own name and the protocol's, without waiting for an answer.
+/// What opens a stream's talk: the negotiation's own name and the protocol's, without waiting for
+/// an answer.
 #[must_use]
 pub fn proposal(protocol: &str) -> Vec<u8> {
-    ["/multistream/1.0.0", protocol].iter().flat_map(|name| delimited(format!("{name}\n").as_bytes())).collect()
+    ["/multistream/1.0.0", protocol]
+        .iter()
+        .flat_map(|name| delimited(format!("{name}\n").as_bytes()))
+        .collect()
 }
 
 /// A protobuf varint.

@@ -35,17 +35,25 @@ impl From<Verdict> for gossipsub::MessageAcceptance {
 }
 
 impl Driver {
-    pub(super) fn on_swarm(&mut self, swarm: &mut Swarm<Behaviour>, happened: Happened<BehaviourEvent>) {
+    pub(super) fn on_swarm(
+        &mut self,
+        swarm: &mut Swarm<Behaviour>,
+        happened: Happened<BehaviourEvent>,
+    ) {
         match happened {
             Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Exchange(event))) => {
                 self.on_exchange(swarm, event, false)
             }
-            Happened::Behaviour(BehaviourEvent::OtherExchange(event)) => self.on_exchange(swarm, event, true),
-            Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Gossip(event))) => self.on_gossip(swarm, event),
+            Happened::Behaviour(BehaviourEvent::OtherExchange(event)) => {
+                self.on_exchange(swarm, event, true)
+            }
+            Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Gossip(event))) => {
+                self.on_gossip(swarm, event)
+            }
             Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Messages(event))) => match event {},
             Happened::Behaviour(BehaviourEvent::Ping(event)) => self.on_ping(swarm, event),
-            // Connections of other peers do not count, and the application does not hear of them: there may be thousands, and one may use a
-            // copy of a member's identity.
+            // Connections of other peers do not count, and the application does not hear of them:
+            // there may be thousands, and one may use a copy of a member's identity.
             Happened::ConnectionEstablished { peer_id, connection_id, .. }
                 if swarm.behaviour().talk.is_member(connection_id) =>
             {
@@ -55,7 +63,9 @@ impl Driver {
             Happened::ConnectionClosed { peer_id, cause, .. } => {
                 tracing::debug!(peer = %peer_id, ?cause, "connection closed");
                 let connections = swarm.behaviour().talk.connections(peer_id);
-                let Some(link) = self.links.get_mut(&peer_id).filter(|link| link.connections != connections) else {
+                let Some(link) =
+                    self.links.get_mut(&peer_id).filter(|link| link.connections != connections)
+                else {
                     return;
                 };
                 link.connections = connections;
@@ -94,7 +104,8 @@ impl Driver {
         self.unschedule(peer);
     }
 
-    /// The last connection is gone: tells the application and clears what was true of the connection.
+    /// The last connection is gone: tells the application and clears what was true of the
+    /// connection.
     pub(super) fn on_disconnected(&mut self, peer: PeerId) {
         self.with_peer(peer, |entry| {
             entry.version = None;
@@ -106,7 +117,8 @@ impl Driver {
 
     /// Dials a known peer again, and drops the state of an unknown one.
     fn retry_or_forget(&mut self, peer: PeerId) {
-        let known = self.shared.book().peers.get(&peer).is_some_and(|entry| !entry.addrs.is_empty());
+        let known =
+            self.shared.book().peers.get(&peer).is_some_and(|entry| !entry.addrs.is_empty());
         if known {
             self.retry(peer);
         } else {
@@ -134,7 +146,8 @@ impl Driver {
         self.notify(SwarmEvent::Refused { peer, refusal });
     }
 
-    /// Reports a change of connections. It is dropped only if thousands wait for a slow application.
+    /// Reports a change of connections. It is dropped only if thousands wait for a slow
+    /// application.
     fn notify(&mut self, event: SwarmEvent) {
         if self.inbox.has_room(0) {
             self.inbox.push(event, None);
@@ -157,14 +170,20 @@ impl Driver {
                 message: Message::Request { request, channel, .. },
             } => {
                 if is_other {
-                    self.on_other_request(peer, swarm.behaviour().talk.origin(connection_id), request, channel);
+                    self.on_other_request(
+                        peer,
+                        swarm.behaviour().talk.origin(connection_id),
+                        request,
+                        channel,
+                    );
                 } else {
                     self.on_request(peer, request, channel);
                 }
             }
-            request_response::Event::Message { message: Message::Response { request_id, response }, .. } => {
-                self.on_response(id(request_id), response)
-            }
+            request_response::Event::Message {
+                message: Message::Response { request_id, response },
+                ..
+            } => self.on_response(id(request_id), response),
             request_response::Event::OutboundFailure { request_id, error, .. } => {
                 self.on_failure(id(request_id), &error)
             }
@@ -178,7 +197,8 @@ impl Driver {
     /// A member's request. Dropping `channel` tells the peer that it was refused.
     fn on_request(&mut self, from: PeerId, request: Request, channel: ResponseChannel<Bytes>) {
         // `Request::Out` is never read. Without a handle there is no reply.
-        let (Request::Question(body, budget), Some(answers)) = (request, self.reply_to.upgrade()) else {
+        let (Request::Question(body, budget), Some(answers)) = (request, self.reply_to.upgrade())
+        else {
             return;
         };
         if !self.inbox.has_room(body.len()) {
@@ -189,7 +209,8 @@ impl Driver {
         self.inbox.push(SwarmEvent::Request { from, body, reply }, budget);
     }
 
-    /// Another peer's request. It is refused while members wait for the application, and when too many are under way.
+    /// Another peer's request. It is refused while members wait for the application, and when too
+    /// many are under way.
     fn on_other_request(
         &mut self,
         from: PeerId,
@@ -197,10 +218,14 @@ impl Driver {
         request: Request,
         channel: ResponseChannel<Bytes>,
     ) {
-        let (Request::Question(body, budget), Some(answers)) = (request, self.reply_to.upgrade()) else {
+        let (Request::Question(body, budget), Some(answers)) = (request, self.reply_to.upgrade())
+        else {
             return;
         };
-        let permit = Arc::clone(&self.other_requests).try_acquire_owned().ok().filter(|_| self.inbox.is_clear());
+        let permit = Arc::clone(&self.other_requests)
+            .try_acquire_owned()
+            .ok()
+            .filter(|_| self.inbox.is_clear());
         if permit.is_none() {
             count(&self.shared.counters.inbound_refused, 1);
             return;
@@ -242,7 +267,8 @@ impl Driver {
         match event {
             gossipsub::Event::Message { propagation_source: from, message_id, message } => {
                 let body = Bytes::from(message.data);
-                // A slow application can miss gossip: it arrives by several ways, and again in the next epoch.
+                // A slow application can miss gossip: it arrives by several ways, and again in the
+                // next epoch.
                 if !self.inbox.is_clear() {
                     count(&self.shared.counters.gossip_ignored, 1);
                     let ignore = gossipsub::MessageAcceptance::Ignore;
@@ -291,7 +317,8 @@ impl Driver {
             }
             Err(ping::Failure::Unsupported) => {}
             Err(error) => {
-                // libp2p only reports it. A dead connection would swallow messages, so it is closed and the peer is dialled again.
+                // libp2p only reports it. A dead connection would swallow messages, so it is closed
+                // and the peer is dialled again.
                 tracing::debug!(peer = %event.peer, %error, "ping failed");
                 swarm.close_connection(event.connection);
             }

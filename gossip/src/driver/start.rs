@@ -33,7 +33,8 @@ const RESTART_DELAY: Duration = Duration::from_secs(1);
 pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceiver), SpawnError> {
     let panicked = Arc::new(Notify::new());
     let local = config.keypair.public().to_peer_id();
-    let shared = Arc::new(Shared::new(local, config.topics.clone(), config.ask_only, config.limits.clone()));
+    let shared =
+        Arc::new(Shared::new(local, config.topics.clone(), config.ask_only, config.limits.clone()));
     let (delivery, events) = Delivery::new(&config.limits);
     let (swarm, listen) = listening(&config, &panicked, &shared, &delivery).await?;
     // A swarm that is built again must use the same port.
@@ -69,7 +70,8 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
     Ok((handle, events))
 }
 
-/// Runs the swarm. After a panic it builds a new one on the same port and dials the address book again.
+/// Runs the swarm. After a panic it builds a new one on the same port and dials the address book
+/// again.
 async fn supervise(mut driver: Driver, mut swarm: Swarm<Behaviour>) {
     loop {
         let run = AssertUnwindSafe(driver.run(&mut swarm)).catch_unwind().await;
@@ -88,7 +90,14 @@ async fn supervise(mut driver: Driver, mut swarm: Swarm<Behaviour>) {
             }
             // Tasks of the old swarm may still panic. They must not stop the new one.
             driver.panicked = Arc::new(Notify::new());
-            match listening(&driver.config, &driver.panicked, &driver.shared, driver.inbox.delivery()).await {
+            match listening(
+                &driver.config,
+                &driver.panicked,
+                &driver.shared,
+                driver.inbox.delivery(),
+            )
+            .await
+            {
                 Ok((swarm, _)) => break swarm,
                 Err(error) => {
                     tracing::error!(%error, "the swarm cannot listen; trying again");

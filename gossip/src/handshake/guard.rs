@@ -1,8 +1,9 @@
 //! Between Noise and Yamux: disconnects a peer that floods the multiplexer.
 //!
-//! Yamux answers a broken rule with a GoAway and then reads on. It does not bound frames that carry no data (pings, windows, streams opened
-//! and reset, data for unknown streams), and each costs its sender twelve bytes. So this layer counts frames. It disconnects a peer that sends
-//! more than any honest one, and reads nothing after a GoAway of ours.
+//! Yamux answers a broken rule with a GoAway and then reads on. It does not bound frames that carry
+//! no data (pings, windows, streams opened and reset, data for unknown streams), and each costs its
+//! sender twelve bytes. So this layer counts frames. It disconnects a peer that sends more than any
+//! honest one, and reads nothing after a GoAway of ours.
 
 use std::{
     io,
@@ -28,7 +29,8 @@ pub(crate) struct Allowance {
     pub(crate) per_second: u32,
     /// Frames at once, after a pause.
     pub(crate) at_once: u32,
-    /// Whether frames with data count. Those of members do not: the application reads them and so bounds them.
+    /// Whether frames with data count. Those of members do not: the application reads them and so
+    /// bounds them.
     pub(crate) of_data: bool,
 }
 
@@ -70,8 +72,11 @@ impl Frames {
             }
             self.have = 0;
             let [_, kind, f0, f1, _, _, _, _, l0, l1, l2, l3] = self.header;
-            let header =
-                Header { kind, flags: u16::from_be_bytes([f0, f1]), length: u32::from_be_bytes([l0, l1, l2, l3]) };
+            let header = Header {
+                kind,
+                flags: u16::from_be_bytes([f0, f1]),
+                length: u32::from_be_bytes([l0, l1, l2, l3]),
+            };
             if kind == DATA {
                 self.body = usize::try_from(header.length).unwrap_or(usize::MAX);
             }
@@ -106,14 +111,24 @@ pub(crate) struct Guarded<C> {
 impl<C> Guarded<C> {
     pub(crate) fn new(io: C, allowance: Allowance) -> Self {
         let (inbound, outbound) = Default::default();
-        Self { io, inbound, outbound, allowance, left: allowance.at_once, since: Instant::now(), is_over: false }
+        Self {
+            io,
+            inbound,
+            outbound,
+            allowance,
+            left: allowance.at_once,
+            since: Instant::now(),
+            is_over: false,
+        }
     }
 
     /// Whether the peer may have sent what counts for `frames`.
     fn allows(&mut self, frames: u32, now: Instant) -> bool {
         if frames > self.left {
             let passed = now.saturating_duration_since(self.since).as_millis().min(60_000);
-            let more = u64::try_from(passed).unwrap_or(0).saturating_mul(self.allowance.per_second.into()) / 1_000;
+            let more =
+                u64::try_from(passed).unwrap_or(0).saturating_mul(self.allowance.per_second.into())
+                    / 1_000;
             let more = u32::try_from(more).unwrap_or(u32::MAX);
             self.left = self.left.saturating_add(more).min(self.allowance.at_once);
             self.since = now;
@@ -134,7 +149,11 @@ fn weight(header: Header, of_data: bool) -> u32 {
 }
 
 impl<C: AsyncRead + Unpin> AsyncRead for Guarded<C> {
-    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut [u8]) -> Poll<io::Result<usize>> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buffer: &mut [u8],
+    ) -> Poll<io::Result<usize>> {
         let this = &mut *self;
         if this.is_over {
             return Poll::Ready(Ok(0));
@@ -144,14 +163,20 @@ impl<C: AsyncRead + Unpin> AsyncRead for Guarded<C> {
         let bytes = buffer.get(..read).unwrap_or_default();
         this.inbound.pass(bytes, |header| frames = frames.saturating_add(weight(header, of_data)));
         if frames > 0 && !this.allows(frames, Instant::now()) {
-            return Poll::Ready(Err(io::Error::other("the peer sends more frames than any honest one")));
+            return Poll::Ready(Err(io::Error::other(
+                "the peer sends more frames than any honest one",
+            )));
         }
         Poll::Ready(Ok(read))
     }
 }
 
 impl<C: AsyncWrite + Unpin> AsyncWrite for Guarded<C> {
-    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
         let this = &mut *self;
         let written = ready!(Pin::new(&mut this.io).poll_write(cx, bytes))?;
         let (bytes, is_over) = (bytes.get(..written).unwrap_or_default(), &mut this.is_over);
@@ -182,9 +207,14 @@ mod tests {
 
     #[test]
     fn frames_are_found_however_the_bytes_are_cut() {
-        let bytes = [frame(0, 1, b"a body"), frame(1, 0, b""), frame(0, 8, b""), frame(3, 0, b"")].concat();
+        let bytes =
+            [frame(0, 1, b"a body"), frame(1, 0, b""), frame(0, 8, b""), frame(3, 0, b"")].concat();
         for size in 1..=bytes.len() {
-            assert_eq!(headers(&bytes, size), [(0, 1, 6), (1, 0, 0), (0, 8, 0), (3, 0, 0)], "in parts of {size}");
+            assert_eq!(
+                headers(&bytes, size),
+                [(0, 1, 6), (1, 0, 0), (0, 8, 0), (3, 0, 0)],
+                "in parts of {size}"
+            );
         }
     }
 
@@ -206,8 +236,14 @@ mod tests {
         let mut io = Guarded::new((), ALLOWANCE);
         let start = io.since;
         assert!(io.allows(20, start) && !io.allows(1, start));
-        assert!(io.allows(10, start + Duration::from_secs(1)) && !io.allows(1, start + Duration::from_secs(1)));
-        assert!(io.allows(20, start + Duration::from_secs(100)) && !io.allows(1, start + Duration::from_secs(100)));
+        assert!(
+            io.allows(10, start + Duration::from_secs(1))
+                && !io.allows(1, start + Duration::from_secs(1))
+        );
+        assert!(
+            io.allows(20, start + Duration::from_secs(100))
+                && !io.allows(1, start + Duration::from_secs(100))
+        );
     }
 
     #[test]

@@ -5,16 +5,19 @@
 //! proof = length: u16 LE, at most PROOF_BYTES_MAX · bytes of Admission
 //! ```
 //!
-//! Each side writes its hello, reads the other's, compares, writes its proof over the other's nonce, reads the other's and judges it: one and
-//! a half round trips. A side that refuses has read everything that was sent so far. Closing a socket with unread bytes would reset it, and
-//! the peer might not get our hello, which tells it what is wrong.
+//! Each side writes its hello, reads the other's, compares, writes its proof over the other's
+//! nonce, reads the other's and judges it: one and a half round trips. A side that refuses has read
+//! everything that was sent so far. Closing a socket with unread bytes would reset it, and the peer
+//! might not get our hello, which tells it what is wrong.
 
 use std::io;
 
 use futures::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use libp2p::PeerId;
 
-use super::{Admission, Challenge, Greeted, HandshakeError, NONCE_BYTES, NetworkTag, PROOF_BYTES_MAX};
+use super::{
+    Admission, Challenge, Greeted, HandshakeError, NONCE_BYTES, NetworkTag, PROOF_BYTES_MAX,
+};
 
 /// Bytes of a hello.
 const HELLO_BYTES: usize = 2 + 4 + 32 + NONCE_BYTES + 2;
@@ -72,8 +75,10 @@ pub(crate) async fn exchange<T: AsyncRead + AsyncWrite + Unpin>(
     if (theirs.network, theirs.genesis) != (ours.network, ours.genesis) {
         return Err(HandshakeError::OtherNetwork { theirs, ours }.into());
     }
-    let version = ours.common_version(&theirs).ok_or(HandshakeError::OtherVersion { theirs, ours })?;
-    let proof = admission.introduce(&Challenge { speaker: local, listener: peer, nonce: their_nonce });
+    let version =
+        ours.common_version(&theirs).ok_or(HandshakeError::OtherVersion { theirs, ours })?;
+    let proof =
+        admission.introduce(&Challenge { speaker: local, listener: peer, nonce: their_nonce });
     let length = u16::try_from(proof.len()).ok().filter(|_| proof.len() <= PROOF_BYTES_MAX);
     let length = length.ok_or_else(|| io::Error::other("our own proof is too long"))?;
     io.write_all(&[&length.to_le_bytes()[..], &proof].concat()).await?;
@@ -82,7 +87,10 @@ pub(crate) async fn exchange<T: AsyncRead + AsyncWrite + Unpin>(
     io.read_exact(&mut length).await?;
     let length = usize::from(u16::from_le_bytes(length));
     if length > PROOF_BYTES_MAX {
-        return Err(HandshakeError::Proof(format!("it has {length} bytes, at most {PROOF_BYTES_MAX} are read")).into());
+        return Err(HandshakeError::Proof(format!(
+            "it has {length} bytes, at most {PROOF_BYTES_MAX} are read"
+        ))
+        .into());
     }
     let mut proof = vec![0; length];
     io.read_exact(&mut proof).await?;

@@ -12,8 +12,8 @@ use libp2p::{
     Multiaddr, PeerId,
     core::{Endpoint, transport::PortUse},
     swarm::{
-        CloseConnection, ConnectionDenied, ConnectionId, FromSwarm, NetworkBehaviour, THandler, THandlerInEvent,
-        THandlerOutEvent, ToSwarm, behaviour::ConnectionEstablished, dummy,
+        CloseConnection, ConnectionDenied, ConnectionId, FromSwarm, NetworkBehaviour, THandler,
+        THandlerInEvent, THandlerOutEvent, ToSwarm, behaviour::ConnectionEstablished, dummy,
     },
 };
 
@@ -23,7 +23,8 @@ use super::{
 };
 use crate::handle::Shared;
 
-/// Connections that a member keeps: both sides may dial at once, and one more may be dead and not yet noticed.
+/// Connections that a member keeps: both sides may dial at once, and one more may be dead and not
+/// yet noticed.
 const STAYING_MAX: usize = 3;
 /// Connections of a member, those included that we close and the peer does not.
 const OF_MEMBER_MAX: usize = 12;
@@ -58,8 +59,8 @@ struct OtherPeer {
     from: Option<IpAddr>,
 }
 
-/// Removes the oldest connection of the address that has most of them, if there are more than `max`. Refusing the newest instead would let
-/// the first ones keep everybody else out.
+/// Removes the oldest connection of the address that has most of them, if there are more than
+/// `max`. Refusing the newest instead would let the first ones keep everybody else out.
 fn make_room(others: &mut Vec<OtherPeer>, max: usize) -> Option<OtherPeer> {
     if others.len() <= max {
         return None;
@@ -70,7 +71,8 @@ fn make_room(others: &mut Vec<OtherPeer>, max: usize) -> Option<OtherPeer> {
     Some(others.remove(oldest))
 }
 
-/// Runs `B` on the connections of committee members only, and bounds the number of other connections and of handshakes under way.
+/// Runs `B` on the connections of committee members only, and bounds the number of other
+/// connections and of handshakes under way.
 pub(crate) struct MembersOnly<B> {
     pub(crate) inner: B,
     shared: Arc<Shared>,
@@ -97,7 +99,8 @@ impl<B> MembersOnly<B> {
         ask_only: bool,
     ) -> Self {
         let (members, others, leaving) = Default::default();
-        let pending = Pending::new(shared.limits.pending_max, shared.limits.pending_per_address_max);
+        let pending =
+            Pending::new(shared.limits.pending_max, shared.limits.pending_per_address_max);
         Self { inner, shared, admission, pending, members, others, others_max, leaving, ask_only }
     }
 
@@ -121,7 +124,8 @@ impl<B> MembersOnly<B> {
         self.members.iter().filter(|member| member.peer == peer).count()
     }
 
-    /// The wire version of a member's newest connection. Older ones may be left from before its restart.
+    /// The wire version of a member's newest connection. Older ones may be left from before its
+    /// restart.
     pub(crate) fn version(&self, peer: PeerId) -> Option<u16> {
         self.members.iter().rfind(|member| member.peer == peer).map(|member| member.version)
     }
@@ -137,12 +141,15 @@ impl<B> MembersOnly<B> {
         if count < OF_MEMBER_MAX { Ok(()) } else { Err(ConnectionDenied::new(Denied::Crowd)) }
     }
 
-    /// A member's connection is open. Its connections under other peer ids are closed: one key could otherwise appear as any number of
-    /// peers. So are other peers with its peer id, which may use a copy of its identity.
+    /// A member's connection is open. Its connections under other peer ids are closed: one key
+    /// could otherwise appear as any number of peers. So are other peers with its peer id, which
+    /// may use a copy of its identity.
     fn enter(&mut self, connection: ConnectionId, peer: PeerId, key: Vec<u8>, version: u16) {
         self.admission.enter(&key, peer);
         let mut staying = 1usize;
-        for member in self.members.iter_mut().rev().filter(|member| member.key == key && !member.leaving) {
+        for member in
+            self.members.iter_mut().rev().filter(|member| member.key == key && !member.leaving)
+        {
             if member.peer == peer && staying < STAYING_MAX {
                 staying = staying.saturating_add(1);
             } else {
@@ -176,8 +183,14 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         remote: &Multiaddr,
     ) -> Result<(), ConnectionDenied> {
         let shared = &self.shared;
-        let is_known =
-            |ip| shared.book().peers.values().flat_map(|peer| &peer.addrs).any(|addr| pending::ip(addr) == Some(ip));
+        let is_known = |ip| {
+            shared
+                .book()
+                .peers
+                .values()
+                .flat_map(|peer| &peer.addrs)
+                .any(|addr| pending::ip(addr) == Some(ip))
+        };
         self.pending.enter(connection, remote, is_known).map_err(ConnectionDenied::new)?;
         self.inner.handle_pending_inbound_connection(connection, local, remote)
     }
@@ -197,7 +210,9 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
                     self.enter(connection, peer, key, version);
                     return Ok(Either::Right(dummy::ConnectionHandler));
                 }
-                let handler = self.inner.handle_established_inbound_connection(connection, peer, local, remote)?;
+                let handler = self
+                    .inner
+                    .handle_established_inbound_connection(connection, peer, local, remote)?;
                 self.enter(connection, peer, key, version);
                 Ok(Either::Left(handler))
             }
@@ -205,7 +220,11 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
                 Err(ConnectionDenied::new(Denied::InTheWay))
             }
             Some(Greeted { role: PeerRole::Other, .. }) => {
-                self.others.push(OtherPeer { connection, peer, from: pending::ip(remote).map(pending::origin) });
+                self.others.push(OtherPeer {
+                    connection,
+                    peer,
+                    from: pending::ip(remote).map(pending::origin),
+                });
                 let left = make_room(&mut self.others, self.others_max);
                 self.leaving.extend(left.map(|other| (other.connection, other.peer)));
                 Ok(Either::Right(dummy::ConnectionHandler))
@@ -239,12 +258,16 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
                     self.enter(connection, peer, key, version);
                     return Ok(Either::Right(dummy::ConnectionHandler));
                 }
-                let handler = self.inner.handle_established_outbound_connection(connection, peer, addr, role, port)?;
+                let handler = self
+                    .inner
+                    .handle_established_outbound_connection(connection, peer, addr, role, port)?;
                 self.enter(connection, peer, key, version);
                 Ok(Either::Left(handler))
             }
             // We dial only members. Another peer at a member's address does not count as found.
-            Some(Greeted { role: PeerRole::Other, .. }) => Err(ConnectionDenied::new(Denied::NoMember)),
+            Some(Greeted { role: PeerRole::Other, .. }) => {
+                Err(ConnectionDenied::new(Denied::NoMember))
+            }
             None => Err(ConnectionDenied::new(Denied::NoHello)),
         }
     }
@@ -279,14 +302,22 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         }
     }
 
-    fn on_connection_handler_event(&mut self, peer: PeerId, connection: ConnectionId, event: THandlerOutEvent<Self>) {
+    fn on_connection_handler_event(
+        &mut self,
+        peer: PeerId,
+        connection: ConnectionId,
+        event: THandlerOutEvent<Self>,
+    ) {
         match event {
             Either::Left(event) => self.inner.on_connection_handler_event(peer, connection, event),
             Either::Right(never) => match never {},
         }
     }
 
-    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
+    fn poll(
+        &mut self,
+        cx: &mut Context<'_>,
+    ) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
         if let Some((connection, peer_id)) = self.leaving.pop_front() {
             let connection = CloseConnection::One(connection);
             return Poll::Ready(ToSwarm::CloseConnection { peer_id, connection });
@@ -305,7 +336,11 @@ mod tests {
         let mut left = Vec::new();
         for (number, from) in [1, 2, 9, 9, 9, 9, 9].into_iter().enumerate() {
             let from = Some(IpAddr::from([10, 0, 0, from]));
-            others.push(OtherPeer { connection: ConnectionId::new_unchecked(number), peer: PeerId::random(), from });
+            others.push(OtherPeer {
+                connection: ConnectionId::new_unchecked(number),
+                peer: PeerId::random(),
+                from,
+            });
             left.extend(make_room(&mut others, 4).map(|other| other.connection));
         }
         assert_eq!(left, [2, 3, 4].map(ConnectionId::new_unchecked));

@@ -18,8 +18,9 @@ pub(crate) struct Crowded {
 /// Handshakes that each known address may have beyond the bounds.
 const RESERVED_EACH: usize = 4;
 
-/// Bounded in all and for each origin, so that one address cannot keep others out. Addresses of the book may exceed the bounds a little, so
-/// that an attacker with many addresses cannot keep out known peers.
+/// Bounded in all and for each origin, so that one address cannot keep others out. Addresses of the
+/// book may exceed the bounds a little, so that an attacker with many addresses cannot keep out
+/// known peers.
 #[derive(Debug)]
 pub(crate) struct Pending {
     waiting: HashMap<ConnectionId, Option<IpAddr>>,
@@ -57,7 +58,8 @@ impl Pending {
         if self.waiting.len() >= self.max {
             return Err(Crowded { from: "everywhere" });
         }
-        let near = self.waiting.values().filter(|other| other.map(origin) == ip.map(origin)).count();
+        let near =
+            self.waiting.values().filter(|other| other.map(origin) == ip.map(origin)).count();
         if near >= self.per_address_max { Err(Crowded { from: "one address" }) } else { Ok(()) }
     }
 
@@ -90,21 +92,32 @@ mod tests {
     fn enter(pending: &mut Pending, number: usize, remote: &str) -> bool {
         let known: [IpAddr; 2] = ["10.0.0.9".parse().unwrap(), "2001:db8::9".parse().unwrap()];
         let is_known = |ip| known.contains(&ip);
-        pending.enter(ConnectionId::new_unchecked(number), &remote.parse().unwrap(), is_known).is_ok()
+        pending
+            .enter(ConnectionId::new_unchecked(number), &remote.parse().unwrap(), is_known)
+            .is_ok()
     }
 
     #[test]
     fn an_address_and_a_network_of_addresses_have_their_share_and_no_more() {
         let mut pending = Pending::new(5, 2);
-        assert!(enter(&mut pending, 1, "/ip4/10.0.0.1/tcp/1") && enter(&mut pending, 2, "/ip4/10.0.0.1/tcp/2"));
+        assert!(
+            enter(&mut pending, 1, "/ip4/10.0.0.1/tcp/1")
+                && enter(&mut pending, 2, "/ip4/10.0.0.1/tcp/2")
+        );
         assert!(!enter(&mut pending, 3, "/ip4/10.0.0.1/tcp/3"));
-        assert!(enter(&mut pending, 4, "/ip6/2001:db8::1/tcp/1") && enter(&mut pending, 5, "/ip6/2001:db8::2/tcp/1"));
+        assert!(
+            enter(&mut pending, 4, "/ip6/2001:db8::1/tcp/1")
+                && enter(&mut pending, 5, "/ip6/2001:db8::2/tcp/1")
+        );
         assert!(!enter(&mut pending, 6, "/ip6/2001:db8:0:ffff::3/tcp/1"), "the same 48 bits");
         assert!(enter(&mut pending, 7, "/ip6/2001:db8:1::1/tcp/1"));
         assert!(!enter(&mut pending, 8, "/ip4/10.0.0.2/tcp/1"), "full");
         pending.leave(ConnectionId::new_unchecked(1));
         pending.leave(ConnectionId::new_unchecked(3));
-        assert!(enter(&mut pending, 9, "/ip4/10.0.0.1/tcp/4") && !enter(&mut pending, 10, "/ip4/10.0.0.2/tcp/1"));
+        assert!(
+            enter(&mut pending, 9, "/ip4/10.0.0.1/tcp/4")
+                && !enter(&mut pending, 10, "/ip4/10.0.0.2/tcp/1")
+        );
     }
 
     #[test]

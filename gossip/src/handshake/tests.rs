@@ -81,7 +81,12 @@ async fn each_side_proves_over_the_others_nonce_and_both_ids() {
         let one = hello::exchange(&mut left, &tag, &Echo, says, b);
         let two = hello::exchange(&mut right, &tag, &Echo, b, believes);
         let (one, two) = tokio::join!(one, two);
-        assert_eq!([&one, &two].iter().all(|end| matches!(end, Ok(Greeted { role: PeerRole::Member(_), .. }))), fits);
+        assert_eq!(
+            [&one, &two]
+                .iter()
+                .all(|end| matches!(end, Ok(Greeted { role: PeerRole::Member(_), .. }))),
+            fits
+        );
         if !fits {
             // It proved to be another than the connection says.
             assert!(matches!(two, Err(HelloError::Refused(HandshakeError::Proof(_)))));
@@ -115,7 +120,9 @@ async fn every_cut_and_every_false_part_of_a_hello_is_refused() {
             Err(HelloError::Refused(refusal)) => refusal,
             other => panic!("byte {at}: {other:?}"),
         };
-        assert!(matches!(refusal, HandshakeError::OtherNetwork { theirs, ours } if theirs != ours && ours == tag));
+        assert!(
+            matches!(refusal, HandshakeError::OtherNetwork { theirs, ours } if theirs != ours && ours == tag)
+        );
     }
     // We speak version 1: it has to be among those of the peer.
     for (oldest, newest, fits) in
@@ -126,7 +133,9 @@ async fn every_cut_and_every_false_part_of_a_hello_is_refused() {
         other[hello - 2..hello].copy_from_slice(&u16::to_le_bytes(oldest));
         match answer_to(&other).await {
             Ok(greeted) => assert!(fits && greeted.version == 1, "{oldest} to {newest}"),
-            Err(HelloError::Refused(HandshakeError::OtherVersion { .. })) => assert!(!fits, "{oldest} to {newest}"),
+            Err(HelloError::Refused(HandshakeError::OtherVersion { .. })) => {
+                assert!(!fits, "{oldest} to {newest}")
+            }
             other => panic!("{oldest} to {newest}: {other:?}"),
         }
     }
@@ -189,7 +198,8 @@ async fn nothing_that_other_peers_send_reaches_the_application() {
     // Gossip is dropped while an event before it is still on its way to the application.
     for turn in 0u8.. {
         a.handle.publish("t", Bytes::from(vec![turn])).unwrap();
-        let heard = async { while !matches!(b.events.recv().await.unwrap(), SwarmEvent::Gossip { .. }) {} };
+        let heard =
+            async { while !matches!(b.events.recv().await.unwrap(), SwarmEvent::Gossip { .. }) {} };
         if tokio::time::timeout(Duration::from_secs(1), heard).await.is_ok() {
             break;
         }
@@ -288,7 +298,8 @@ async fn silent_sockets_of_one_address_keep_nobody_else_out() {
     assert!((1..=16).contains(&open), "{open} are waited for");
 }
 
-/// The bounds are reached, from several addresses. The member's address is in the book, though nobody answers there.
+/// The bounds are reached, from several addresses. The member's address is in the book, though
+/// nobody answers there.
 #[tokio::test]
 async fn a_known_address_may_always_begin_a_handshake() {
     let mut small = config(2, &[]);
@@ -300,7 +311,8 @@ async fn a_known_address_may_always_begin_a_handshake() {
     let to = b.handle.listen_addr().clone();
     let _crowd = (silent([127, 0, 0, 2], &to, 6).await, silent([127, 0, 0, 3], &to, 6).await);
     let member = start(config(3, &[])).await;
-    b.handle.add_peer(PeerAddr { peer: member.id(), addr: "/ip4/127.0.0.1/tcp/1".parse().unwrap() });
+    b.handle
+        .add_peer(PeerAddr { peer: member.id(), addr: "/ip4/127.0.0.1/tcp/1".parse().unwrap() });
     member.handle.add_peer(b.entry());
     until("the member is in", || b.handle.connected() == [member.id()]).await;
 }
@@ -308,7 +320,12 @@ async fn a_known_address_may_always_begin_a_handshake() {
 /// Opens 16 streams without naming a protocol; true if the peer disconnects within `limit`.
 async fn is_disconnected(word: &'static str, seed: u8, to: &PeerAddr, limit: Duration) -> bool {
     let config = SwarmConfig { admission: Arc::new(Claim(word)), ..config(seed, &[]) };
-    let shared = Arc::new(Shared::new(config.keypair.public().to_peer_id(), Vec::new(), false, config.limits.clone()));
+    let shared = Arc::new(Shared::new(
+        config.keypair.public().to_peer_id(),
+        Vec::new(),
+        false,
+        config.limits.clone(),
+    ));
     let mut transport = transport(&config, 1_000, &shared).unwrap();
     let options = DialOpts { role: Endpoint::Dialer, port_use: PortUse::New };
     let (_, mut muxer) = transport.dial(to.addr.clone(), options).unwrap().await.unwrap();

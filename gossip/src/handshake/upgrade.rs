@@ -19,12 +19,15 @@ use super::{
 };
 use crate::handle::{Shared, count};
 
-/// One name for all networks and versions, so that peers of different ones still exchange hellos and learn of the difference.
+/// One name for all networks and versions, so that peers of different ones still exchange hellos
+/// and learn of the difference.
 pub(crate) const NAME: &str = "/smt/hello/1";
 
-/// For a member. Eight requests at a time, each on its own stream and answered within a millisecond, make some thousand streams a second.
+/// For a member. Eight requests at a time, each on its own stream and answered within a
+/// millisecond, make some thousand streams a second.
 const MEMBER: Allowance = Allowance { per_second: 50_000, at_once: 50_000, of_data: false };
-/// For another peer: enough for 400 requests a second. A response of 8 MiB takes some 60 window frames, and a request counts a dozen.
+/// For another peer: enough for 400 requests a second. A response of 8 MiB takes some 60 window
+/// frames, and a request counts a dozen.
 const OTHER_PEER: Allowance = Allowance { per_second: 5_000, at_once: 10_000, of_data: true };
 
 /// What all handshakes of a swarm need.

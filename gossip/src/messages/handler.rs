@@ -12,7 +12,8 @@ use libp2p::{
     PeerId, StreamProtocol,
     core::upgrade::ReadyUpgrade,
     swarm::{
-        ConnectionHandler, ConnectionHandlerEvent, ConnectionId, Stream, SubstreamProtocol, handler::ConnectionEvent,
+        ConnectionHandler, ConnectionHandlerEvent, ConnectionId, Stream, SubstreamProtocol,
+        handler::ConnectionEvent,
     },
 };
 use tokio::time::sleep;
@@ -20,7 +21,8 @@ use tokio::time::sleep;
 use super::{Parts, inbound, outbound};
 use crate::outbox::Outbox;
 
-/// Shortest time between opening two streams, so that a peer that refuses them does not keep us busy.
+/// Shortest time between opening two streams, so that a peer that refuses them does not keep us
+/// busy.
 const STREAMS_APART: Duration = Duration::from_secs(1);
 
 pub(crate) struct Handler {
@@ -30,13 +32,20 @@ pub(crate) struct Handler {
     outbox: Arc<Outbox>,
     /// Reads the peer's newest stream.
     receiving: Option<BoxFuture<'static, ()>>,
-    /// Writes our stream, and ends when the next one is due. It is `None` while that stream is being opened.
+    /// Writes our stream, and ends when the next one is due. It is `None` while that stream is
+    /// being opened.
     sending: Option<BoxFuture<'static, ()>>,
 }
 
 impl Handler {
-    pub(super) fn new(parts: Arc<Parts>, connection: ConnectionId, peer: PeerId, outbox: Arc<Outbox>) -> Self {
-        // The first stream is opened at once, because the peer can notice a stall only on a stream that it already knows.
+    pub(super) fn new(
+        parts: Arc<Parts>,
+        connection: ConnectionId,
+        peer: PeerId,
+        outbox: Arc<Outbox>,
+    ) -> Self {
+        // The first stream is opened at once, because the peer can notice a stall only on a stream
+        // that it already knows.
         let sending = Some(std::future::ready(()).boxed());
         Self { parts, connection, peer, outbox, receiving: None, sending }
     }
@@ -83,7 +92,9 @@ impl ConnectionHandler for Handler {
     ) -> Poll<ConnectionHandlerEvent<Self::OutboundProtocol, (), Self::ToBehaviour>> {
         self.receiving.take_if(|receiving| receiving.poll_unpin(cx).is_ready());
         if self.sending.take_if(|sending| sending.poll_unpin(cx).is_ready()).is_some() {
-            return Poll::Ready(ConnectionHandlerEvent::OutboundSubstreamRequest { protocol: self.protocol() });
+            return Poll::Ready(ConnectionHandlerEvent::OutboundSubstreamRequest {
+                protocol: self.protocol(),
+            });
         }
         Poll::Pending
     }
@@ -98,10 +109,17 @@ impl ConnectionHandler for Handler {
         match event {}
     }
 
-    fn on_connection_event(&mut self, event: ConnectionEvent<'_, Self::InboundProtocol, Self::OutboundProtocol>) {
+    fn on_connection_event(
+        &mut self,
+        event: ConnectionEvent<'_, Self::InboundProtocol, Self::OutboundProtocol>,
+    ) {
         match event {
-            ConnectionEvent::FullyNegotiatedInbound(stream) => self.receiving = Some(self.receive(stream.protocol)),
-            ConnectionEvent::FullyNegotiatedOutbound(stream) => self.sending = Some(self.send(stream.protocol)),
+            ConnectionEvent::FullyNegotiatedInbound(stream) => {
+                self.receiving = Some(self.receive(stream.protocol))
+            }
+            ConnectionEvent::FullyNegotiatedOutbound(stream) => {
+                self.sending = Some(self.send(stream.protocol))
+            }
             ConnectionEvent::DialUpgradeError(failure) => {
                 tracing::debug!(peer = %self.peer, error = %failure.error, "stream of messages not opened");
                 self.sending = Some(sleep(STREAMS_APART).boxed());

@@ -22,7 +22,8 @@ impl Header {
     pub(super) const BYTES: usize = 8;
 
     pub(super) fn new(length: usize, stream_age: Duration) -> Self {
-        let written_ms = u32::try_from(stream_age.as_millis() & u128::from(u32::MAX)).unwrap_or_default();
+        let written_ms =
+            u32::try_from(stream_age.as_millis() & u128::from(u32::MAX)).unwrap_or_default();
         Self { length, written_ms }
     }
 

@@ -12,11 +12,17 @@ use crate::codec::CHUNK_BYTES;
 use crate::event::SwarmEvent;
 use crate::handle::count;
 
-/// The connection's other protocols get a turn after this many messages, even if all of them are empty.
+/// The connection's other protocols get a turn after this many messages, even if all of them are
+/// empty.
 const MESSAGES_PER_TURN: usize = 256;
 
-/// Receives until the stream fails or turns out to be stale. It holds one message at a time, so a slow application stops the sender.
-pub(super) async fn receive(stream: impl AsyncRead + Unpin, from: PeerId, parts: &Parts) -> io::Result<Infallible> {
+/// Receives until the stream fails or turns out to be stale. It holds one message at a time, so a
+/// slow application stops the sender.
+pub(super) async fn receive(
+    stream: impl AsyncRead + Unpin,
+    from: PeerId,
+    parts: &Parts,
+) -> io::Result<Infallible> {
     let mut stream = BufReader::new(stream);
     let mut previous = Arrival { written_ms: 0, at: Instant::now() };
     loop {
@@ -37,10 +43,12 @@ struct Arrival {
 impl Arrival {
     /// How much longer we have waited for the next header than the sender took to write it.
     ///
-    /// Only neighbouring messages are compared, so clock drift does not add up. A slow link causes no delay in this sense, because each
-    /// header closely follows the last byte of the previous message.
+    /// Only neighbouring messages are compared, so clock drift does not add up. A slow link causes
+    /// no delay in this sense, because each header closely follows the last byte of the previous
+    /// message.
     fn delay_of(self, next: Header) -> Duration {
-        let senders_pause = Duration::from_millis(next.written_ms.wrapping_sub(self.written_ms).into());
+        let senders_pause =
+            Duration::from_millis(next.written_ms.wrapping_sub(self.written_ms).into());
         self.at.elapsed().saturating_sub(senders_pause)
     }
 }
@@ -56,7 +64,10 @@ async fn receive_one(
     stream.read_exact(&mut header).await?;
     let header = Header::decode(header)?;
     if previous.delay_of(header) > limits.backlog_age_max {
-        return Err(io::Error::new(io::ErrorKind::TimedOut, "the messages are stale after a stall"));
+        return Err(io::Error::new(
+            io::ErrorKind::TimedOut,
+            "the messages are stale after a stall",
+        ));
     }
     // If other peers use up the budget, only this message is lost, and not those behind it.
     let budget = parts.reading.budget(header.length);
@@ -74,8 +85,8 @@ async fn receive_one(
     Ok(arrival)
 }
 
-/// Reads a body, and discards it unless it `is_kept`. The buffer grows only as bytes arrive. The time limit applies to each chunk, so that
-/// a large message can cross a slow link.
+/// Reads a body, and discards it unless it `is_kept`. The buffer grows only as bytes arrive. The
+/// time limit applies to each chunk, so that a large message can cross a slow link.
 async fn read_body(
     stream: &mut (impl AsyncRead + Unpin),
     length: usize,
@@ -87,7 +98,8 @@ async fn read_body(
         let start = if is_kept { offset } else { 0 };
         let size = length.saturating_sub(offset).min(CHUNK_BYTES);
         body.resize(start.saturating_add(size), 0);
-        timeout(chunk_timeout, stream.read_exact(body.get_mut(start..).unwrap_or_default())).await??;
+        timeout(chunk_timeout, stream.read_exact(body.get_mut(start..).unwrap_or_default()))
+            .await??;
     }
     Ok(Bytes::from(body))
 }

@@ -1,4 +1,5 @@
-//! Messages on scripted streams, between whole swarms, and from a peer that writes whatever it likes.
+//! Messages on scripted streams, between whole swarms, and from a peer that writes whatever it
+//! likes.
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -40,30 +41,48 @@ pub(crate) fn encoded(written_ms: u64, body: &[u8]) -> Vec<u8> {
     [&out, body].concat()
 }
 
-/// Receives pieces of a stream, each after a pause in milliseconds, with time limits of 1 s and a reading budget of 1 MiB. Returns the sizes
-/// of the messages that were delivered, and why the stream ended.
+/// Receives pieces of a stream, each after a pause in milliseconds, with time limits of 1 s and a
+/// reading budget of 1 MiB. Returns the sizes of the messages that were delivered, and why the
+/// stream ended.
 async fn received(pieces: Vec<(u64, Vec<u8>)>) -> (Vec<usize>, io::ErrorKind) {
     let second = Duration::from_secs(1);
     let limits = Limits { backlog_age_max: second, stream_timeout: second, ..Limits::default() };
     let (delivery, mut events) = Delivery::new(&limits);
     let shared = Arc::new(Shared::new(PeerId::random(), Vec::new(), false, limits));
-    let parts = Parts { protocol: StreamProtocol::new("/test"), shared, delivery, reading: Reading::new(1 << 20) };
+    let parts = Parts {
+        protocol: StreamProtocol::new("/test"),
+        shared,
+        delivery,
+        reading: Reading::new(1 << 20),
+    };
     let stream = futures::stream::iter(pieces).then(|(pause_ms, bytes)| async move {
         sleep(Duration::from_millis(pause_ms)).await;
         io::Result::Ok(bytes)
     });
-    let Err(error) = inbound::receive(stream.boxed().into_async_read(), PeerId::random(), &parts).await;
+    let Err(error) =
+        inbound::receive(stream.boxed().into_async_read(), PeerId::random(), &parts).await;
     assert!(parts.reading.budget(1 << 20).is_ok(), "the budget is given back");
-    (std::iter::from_fn(|| events.try_recv()).map(|event| event.body_bytes()).collect(), error.kind())
+    (
+        std::iter::from_fn(|| events.try_recv()).map(|event| event.body_bytes()).collect(),
+        error.kind(),
+    )
 }
 
 #[tokio::test]
 async fn a_stall_ends_the_stream_and_a_short_delay_does_not() {
-    let after =
-        |pause_ms| received(vec![(0, encoded(0, b"")), (pause_ms, encoded(100, b"a")), (0, encoded(200, b"bb"))]);
+    let after = |pause_ms| {
+        received(vec![
+            (0, encoded(0, b"")),
+            (pause_ms, encoded(100, b"a")),
+            (0, encoded(200, b"bb")),
+        ])
+    };
     assert_eq!(after(200).await, (vec![0, 1, 2], io::ErrorKind::UnexpectedEof));
     assert_eq!(after(1_500).await, (vec![0], io::ErrorKind::TimedOut));
-    assert_eq!(received(vec![(1_500, encoded(100, b"first"))]).await, (vec![], io::ErrorKind::TimedOut));
+    assert_eq!(
+        received(vec![(1_500, encoded(100, b"first"))]).await,
+        (vec![], io::ErrorKind::TimedOut)
+    );
 }
 
 #[tokio::test]
@@ -92,7 +111,8 @@ async fn a_message_that_stays_incomplete_times_out() {
 
 #[tokio::test]
 async fn a_message_beyond_the_budget_is_skipped_and_one_beyond_the_limit_ends_the_stream() {
-    let before_small = |size| received(vec![(0, encoded(0, &vec![7; size])), (0, encoded(0, b"a"))]);
+    let before_small =
+        |size| received(vec![(0, encoded(0, &vec![7; size])), (0, encoded(0, b"a"))]);
     assert_eq!(before_small(MESSAGE_BYTES_MAX - 1).await, (vec![1], io::ErrorKind::UnexpectedEof));
     assert_eq!(before_small(MESSAGE_BYTES_MAX + 1).await, (vec![], io::ErrorKind::InvalidData));
 }
@@ -135,7 +155,8 @@ async fn a_new_connection_carries_recent_messages_and_no_old_ones() {
 #[tokio::test]
 async fn two_connections_keep_the_order_and_the_older_one_takes_over() {
     let (mut a, mut b) = pair().await;
-    let options = DialOpts::peer_id(b.id()).condition(PeerCondition::Always).addresses(vec![b.entry().addr]);
+    let options =
+        DialOpts::peer_id(b.id()).condition(PeerCondition::Always).addresses(vec![b.entry().addr]);
     let options = options.allocate_new_port().build();
     let second = options.connection_id();
     a.swarm(move |swarm| swarm.dial(options).unwrap()).await;
@@ -156,7 +177,10 @@ async fn two_connections_keep_the_order_and_the_older_one_takes_over() {
 
 pub(crate) async fn connections(node: &Node) -> u32 {
     let (tell, told) = oneshot::channel();
-    node.swarm(move |swarm| tell.send(swarm.network_info().connection_counters().num_established()).unwrap()).await;
+    node.swarm(move |swarm| {
+        tell.send(swarm.network_info().connection_counters().num_established()).unwrap()
+    })
+    .await;
     told.await.unwrap()
 }
 

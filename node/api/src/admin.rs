@@ -1,7 +1,8 @@
 //! `STATE/admin.toml`: the endpoint of a running node and the token for its `admin_*` methods.
 //!
-//! Each start writes a new token. Only the owner can read the file (mode 0600), so whoever can read the state directory
-//! controls the node. The token travels in the header `Authorization: Bearer …`, never on a command line.
+//! Each start writes a new token. Only the owner can read the file (mode 0600), so whoever can read
+//! the state directory controls the node. The token travels in the header
+//! `Authorization: Bearer …`, never on a command line.
 
 use serde::Deserialize;
 use smt_base::durable;
@@ -67,7 +68,8 @@ impl Admin {
         let admin = Admin { rpc, token: hex::encode(secret.as_slice()) };
         let file = state.join(FILE);
         let text = Zeroizing::new(format!(
-            "# Written by the running node at each start. The token permits admin_* methods.\nrpc = \"{}\"\ntoken = \"{}\"\n",
+            "# Written by the running node at each start. The token permits admin_* methods.\nrpc \
+             = \"{}\"\ntoken = \"{}\"\n",
             admin.rpc, admin.token
         ));
         durable::replace(&file, text.as_bytes()).map_err(|source| AdminError::Io {
@@ -86,7 +88,9 @@ impl Admin {
         let file = state.join(FILE);
         let bytes = match durable::read(&file, BYTES_MAX) {
             Ok(bytes) => Zeroizing::new(bytes),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Err(AdminError::Missing(file)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                return Err(AdminError::Missing(file));
+            }
             Err(source) => return Err(AdminError::Io { operation: "reading", file, source }),
         };
         // Drop the parser's message: it may quote the token.

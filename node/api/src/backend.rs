@@ -30,7 +30,8 @@ pub struct Realm {
     pub is_closed: bool,
     /// Tells this node from all others.
     pub node: [u8; 32],
-    /// The time by the clocks of the node's peers, microseconds since 1970. Nodes of all shards agree on it, and no shard's time is earlier.
+    /// The time by the clocks of the node's peers, microseconds since 1970. Nodes of all shards
+    /// agree on it, and no shard's time is earlier.
     pub time_us: u64,
     /// The node's shard.
     pub shard: ShardAddress,
@@ -46,20 +47,20 @@ macro_rules! backend_trait {
         }
         server { $($ignored:tt)* }
     ) => {
-        /// The node behind the interface. Each method returns a reply, or an error of a kind listed in its row. A panic
-        /// in a method is logged and answered as `internal`.
+        /// The node behind the interface. Each method returns a reply, or an error of a kind listed
+        /// in its row. A panic in a method is logged and answered as `internal`.
         ///
-        /// A future is dropped at any await if its client disconnects or the call takes too long. Work that must
-        /// continue, such as an accepted payment, must not live in it.
+        /// A future is dropped at any await if its client disconnects or the call takes too long.
+        /// Work that must continue, such as an accepted payment, must not live in it.
         pub trait Backend: Send + Sync + 'static {
             $(
                 #[doc = $summary]
                 fn $call(&self, params: $params) -> impl Future<Output = Result<$reply, RpcError>> + Send;
             )*
 
-            /// Sends events of a topic to `sink` until [`EventSink::send`] returns `false`, or drops the sink when no
-            /// more events can come. For `transaction`, the first event is the current stage, so that nothing is missed
-            /// between a query and the subscription.
+            /// Sends events of a topic to `sink` until [`EventSink::send`] returns `false`, or
+            /// drops the sink when no more events can come. For `transaction`, the first event is
+            /// the current stage, so that nothing is missed between a query and the subscription.
             fn subscribe(&self, request: Subscribe, sink: EventSink) -> impl Future<Output = Result<(), RpcError>> + Send;
 
             /// The node's health. Must not block, because it is called on the connection's task.

@@ -23,13 +23,15 @@ pub trait Check {
     }
 }
 
-/// Decodes parameters from their JSON text, and checks them. Time and memory stay proportional to the length of the text.
+/// Decodes parameters from their JSON text, and checks them. Time and memory stay proportional to
+/// the length of the text.
 ///
 /// # Errors
 /// `invalid_params`, `bad_encoding` or `malformed_json`.
 pub fn decode<P: Check + DeserializeOwned>(params: &str) -> Result<P, RpcError> {
     check_shape(params)?;
-    // Anything but an object takes the slow path, or else an array would be decoded as the fields in order.
+    // Anything but an object takes the slow path, or else an array would be decoded as the fields
+    // in order.
     let request = match params.starts_with('{').then(|| serde_json::from_str::<P>(params)) {
         Some(Ok(request)) => request,
         _ => decode_named(named(params)?)?,
@@ -38,8 +40,9 @@ pub fn decode<P: Check + DeserializeOwned>(params: &str) -> Result<P, RpcError> 
     Ok(request)
 }
 
-/// Refuses parameters that no method takes, and that would be expensive to refuse later. A tree of tiny values takes a hundred times the
-/// memory of its text, and a decoder's error quotes a whole string with up to six bytes for each character.
+/// Refuses parameters that no method takes, and that would be expensive to refuse later. A tree of
+/// tiny values takes a hundred times the memory of its text, and a decoder's error quotes a whole
+/// string with up to six bytes for each character.
 pub(crate) fn check_shape(params: &str) -> Result<(), RpcError> {
     if params.len() <= TEXT_BYTES_MAX {
         return Ok(());
@@ -62,39 +65,53 @@ pub(crate) fn check_shape(params: &str) -> Result<(), RpcError> {
 /// Skips the rest of a string, and refuses it if it is long and not hex.
 fn check_string(bytes: &mut std::slice::Iter<'_, u8>) -> Result<(), RpcError> {
     let text = bytes.as_slice();
-    // Only the rare long string is looked at twice. The processor cannot predict whether the next hex digit is a letter.
+    // Only the rare long string is looked at twice. The processor cannot predict whether the next
+    // hex digit is a letter.
     while bytes.find(|byte| matches!(byte, b'"' | b'\\')) == Some(&b'\\') {
         bytes.next();
     }
     let text = text.get(..text.len().saturating_sub(bytes.len())).unwrap_or_default();
-    if text.len() <= TEXT_BYTES_MAX || text.strip_suffix(b"\"").unwrap_or(text).iter().all(u8::is_ascii_alphanumeric) {
+    if text.len() <= TEXT_BYTES_MAX
+        || text.strip_suffix(b"\"").unwrap_or(text).iter().all(u8::is_ascii_alphanumeric)
+    {
         return Ok(());
     }
-    Err(RpcError::new(ErrorKind::BadEncoding, format!("a string of more than {TEXT_BYTES_MAX} bytes must be hex")))
+    Err(RpcError::new(
+        ErrorKind::BadEncoding,
+        format!("a string of more than {TEXT_BYTES_MAX} bytes must be hex"),
+    ))
 }
 
 /// The parameters as an object. A call without any may have null or an empty array.
 fn named(params: &str) -> Result<Value, RpcError> {
-    let malformed = |error| RpcError::new(ErrorKind::MalformedJson, format!("the request is not JSON: {error}"));
+    let malformed = |error| {
+        RpcError::new(ErrorKind::MalformedJson, format!("the request is not JSON: {error}"))
+    };
     match serde_json::from_str(params).map_err(malformed)? {
         named @ Value::Object(_) => Ok(named),
         Value::Null => Ok(json!({})),
         Value::Array(list) if list.is_empty() => Ok(json!({})),
-        _ => Err(RpcError::new(ErrorKind::InvalidParams, "params must be an object with parameters by name")),
+        _ => Err(RpcError::new(
+            ErrorKind::InvalidParams,
+            "params must be an object with parameters by name",
+        )),
     }
 }
 
-/// Decodes an object of parameters. It tracks paths, which is slow, so call it only after plain decoding has failed.
+/// Decodes an object of parameters. It tracks paths, which is slow, so call it only after plain
+/// decoding has failed.
 ///
 /// # Errors
-/// `invalid_params` or `bad_encoding`. The message begins with the first parameter whose value is invalid, if there is one.
+/// `invalid_params` or `bad_encoding`. The message begins with the first parameter whose value is
+/// invalid, if there is one.
 pub fn decode_named<P: DeserializeOwned>(mut named: Value) -> Result<P, RpcError> {
     let decode = |params: &Value| serde_path_to_error::deserialize::<_, P>(params);
     let text = match decode(&named) {
         Ok(request) => return Ok(request),
         Err(error) => error.into_inner().to_string(),
     };
-    // Each parameter is decoded alone. An error without a path only reports that the others are missing.
+    // Each parameter is decoded alone. An error without a path only reports that the others are
+    // missing.
     let culprit = names::<P>().iter().find_map(|name| {
         let alone = Value::from_iter([(*name, named.get_mut(name)?.take())]);
         let error = decode(&alone).err().filter(|error| error.path().iter().next().is_some())?;

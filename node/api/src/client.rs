@@ -1,7 +1,8 @@
 //! A typed blocking client for the operators' commands and the tests.
 //!
-//! For HTTPS, the endpoint's certificate must come from an authority that this system trusts, or from one in the file
-//! SSL_CERT_FILE. Texts in answers are as the endpoint has sent them: print them through [`smt_base::output`].
+//! For HTTPS, the endpoint's certificate must come from an authority that this system trusts, or
+//! from one in the file SSL_CERT_FILE. Texts in answers are as the endpoint has sent them: print
+//! them through [`smt_base::output`].
 
 use crate::error::{ErrorKind, RpcError};
 use crate::methods::{GetChallenge, GetGenesis, GetNodeInfo, MethodDef};
@@ -63,8 +64,8 @@ impl ClientError {
         }
     }
 
-    /// Whether the same call may succeed later. Missing answers are retryable, because submitting the same bytes again
-    /// is always safe.
+    /// Whether the same call may succeed later. Missing answers are retryable, because submitting
+    /// the same bytes again is always safe.
     #[must_use]
     pub fn retryable(&self) -> bool {
         match self {
@@ -83,7 +84,8 @@ pub const DEFAULTS: [&str; 2] = ["http://127.0.0.1:9100", "http://127.0.0.1:9401
 #[error("no node answers at {} or {}; set the node's URL with --rpc or SMT_RPC", DEFAULTS[0], DEFAULTS[1])]
 pub struct NoNode;
 
-/// The given endpoint. By default, the node last started on this machine at one of the default ports.
+/// The given endpoint. By default, the node last started on this machine at one of the default
+/// ports.
 ///
 /// # Errors
 /// [`NoNode`].
@@ -126,7 +128,10 @@ impl fmt::Debug for Client {
 #[must_use]
 pub fn tls() -> TlsConfig {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
-    TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).unversioned_rustls_crypto_provider(provider).build()
+    TlsConfig::builder()
+        .root_certs(RootCerts::PlatformVerifier)
+        .unversioned_rustls_crypto_provider(provider)
+        .build()
 }
 
 impl Client {
@@ -148,7 +153,13 @@ impl Client {
             Some(("wss", rest)) => format!("https://{rest}"),
             _ => url,
         };
-        Client { url, agent: config.new_agent(), authorization: None, next_id: Arc::default(), user: OnceLock::new() }
+        Client {
+            url,
+            agent: config.new_agent(),
+            authorization: None,
+            next_id: Arc::default(),
+            user: OnceLock::new(),
+        }
     }
 
     /// Adds the token for `admin_*` methods.
@@ -157,7 +168,8 @@ impl Client {
         Client { authorization: Some(format!("Bearer {token}")), ..self }
     }
 
-    /// Makes all further calls with a login of `key`, and renews that when it expires. A client keeps its first key.
+    /// Makes all further calls with a login of `key`, and renews that when it expires. A client
+    /// keeps its first key.
     ///
     /// # Errors
     /// As [`Client::login`].
@@ -176,11 +188,19 @@ impl Client {
         let login = || {
             let bytes = hex::decode(reply.get("challenge")?.as_str()?).ok()?;
             let challenge = Challenge::from_bytes(&bytes, CHALLENGE_BYTES).ok()?;
-            let login = Login::new(challenge, key.public(), self.url.parse::<ureq::http::Uri>().ok()?.host()?)?;
+            let login = Login::new(
+                challenge,
+                key.public(),
+                self.url.parse::<ureq::http::Uri>().ok()?.host()?,
+            )?;
             (challenge.genesis == genesis_hash.0).then(|| hex::encode(login.sign(key).to_bytes()))
         };
         let text = "it is no challenge of this network".to_owned();
-        login().ok_or_else(|| ClientError::Protocol { url: self.url.clone(), method: GetChallenge::NAME, text })
+        login().ok_or_else(|| ClientError::Protocol {
+            url: self.url.clone(),
+            method: GetChallenge::NAME,
+            text,
+        })
     }
 
     /// The endpoint.
@@ -194,24 +214,33 @@ impl Client {
     /// # Errors
     /// [`ClientError::Rpc`] is the server's answer; with the others there is no valid answer.
     pub fn call<M: MethodDef>(&self, params: &M::Params) -> Result<M::Reply, ClientError> {
-        let protocol = |text: String| ClientError::Protocol { url: self.url.clone(), method: M::NAME, text };
+        let protocol =
+            |text: String| ClientError::Protocol { url: self.url.clone(), method: M::NAME, text };
         let params = serde_json::to_value(params).map_err(|error| protocol(error.to_string()))?;
         let reply = self.call_value(M::NAME, params)?;
         serde_json::from_value(reply).map_err(|error| protocol(error.to_string()))
     }
 
-    /// The reply of `smt_getGenesis`, with the file even if that comes in parts. Nothing in it is verified.
+    /// The reply of `smt_getGenesis`, with the file even if that comes in parts. Nothing in it is
+    /// verified.
     ///
     /// # Errors
     /// [`ClientError`].
     pub fn genesis(&self) -> Result<GenesisReply, ClientError> {
         let reply = self.call::<GetGenesis>(&GenesisQuery::default())?;
-        let is_possible = |length: &u32| usize::try_from(*length).is_ok_and(|length| length <= MAX_GENESIS_BYTES);
-        let (None, Some(length)) = (&reply.file, reply.file_bytes.filter(is_possible)) else { return Ok(reply) };
+        let is_possible =
+            |length: &u32| usize::try_from(*length).is_ok_and(|length| length <= MAX_GENESIS_BYTES);
+        let (None, Some(length)) = (&reply.file, reply.file_bytes.filter(is_possible)) else {
+            return Ok(reply);
+        };
         let mut file = Vec::new();
         for offset in (0..length).step_by(GENESIS_PART_BYTES) {
-            let part = self.call::<GetGenesis>(&GenesisQuery { triangle: None, offset: Some(offset) })?.part;
-            let Some(part) = part.filter(|part| part.0.len() <= GENESIS_PART_BYTES) else { return Ok(reply) };
+            let part = self
+                .call::<GetGenesis>(&GenesisQuery { triangle: None, offset: Some(offset) })?
+                .part;
+            let Some(part) = part.filter(|part| part.0.len() <= GENESIS_PART_BYTES) else {
+                return Ok(reply);
+            };
             file.extend(part.0);
         }
         Ok(GenesisReply { file: Some(file.into()), ..reply })
@@ -243,10 +272,17 @@ impl Client {
         response.body_mut().read_to_string().ok().filter(|_| response.status().is_success())
     }
 
-    fn send(&self, method: &'static str, params: &Value, login: Option<String>) -> Result<Value, ClientError> {
+    fn send(
+        &self,
+        method: &'static str,
+        params: &Value,
+        login: Option<String>,
+    ) -> Result<Value, ClientError> {
         let protocol = |text: String| ClientError::Protocol { url: self.url.clone(), method, text };
-        let transport =
-            |source: ureq::Error| ClientError::Transport { url: self.url.clone(), source: Box::new(source) };
+        let transport = |source: ureq::Error| ClientError::Transport {
+            url: self.url.clone(),
+            source: Box::new(source),
+        };
         let wait = params
             .get("timeout_ms")
             .and_then(Value::as_u64)
@@ -268,7 +304,12 @@ impl Client {
             call = call.header("authorization", authorization);
         }
         let mut response = call.send(request.to_string()).map_err(transport)?;
-        let body = response.body_mut().with_config().limit(REPLY_BYTES_MAX).read_to_vec().map_err(transport)?;
+        let body = response
+            .body_mut()
+            .with_config()
+            .limit(REPLY_BYTES_MAX)
+            .read_to_vec()
+            .map_err(transport)?;
         let Ok(Value::Object(mut reply)) = serde_json::from_slice(&body) else {
             return Err(protocol(format!(
                 "status {}, {} bytes that are no JSON object",

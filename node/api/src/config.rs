@@ -6,13 +6,16 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RpcConfig {
-    /// Open connections, including WebSockets. A full endpoint closes one of the network that has most, to make room for another network.
+    /// Open connections, including WebSockets. A full endpoint closes one of the network that has
+    /// most, to make room for another network.
     pub connections_max: usize,
-    /// Open connections per address. With IPv6, all limits per address hold for a /64; a /56 gets twice as much, and a /48 four times.
-    /// Behind a proxy: concurrent requests and WebSockets per client.
+    /// Open connections per address. With IPv6, all limits per address hold for a /64; a /56 gets
+    /// twice as much, and a /48 four times. Behind a proxy: concurrent requests and WebSockets per
+    /// client.
     pub connections_per_address_max: usize,
-    /// Memory for all clients: running requests, and unsent replies and events. One half is kept for clients that use
-    /// little. Of the other half, an address may use a quarter of what is free.
+    /// Memory for all clients: running requests, and unsent replies and events. One half is kept
+    /// for clients that use little. Of the other half, an address may use a quarter of what is
+    /// free.
     pub memory_bytes_max: usize,
     /// Length of a request or WebSocket message.
     pub request_bytes_max: usize,
@@ -26,11 +29,12 @@ pub struct RpcConfig {
     pub subscription_queue_max: usize,
     /// Concurrent calls per WebSocket.
     pub socket_calls_max: usize,
-    /// Cost units per second and address; 0 for no limit. A query costs 1, a payment 10, and 50 µs of a getter 1. The
-    /// time spent on an address's connections and on its subscriptions is limited too. Clients on this machine are free, except proxies.
+    /// Cost units per second and address; 0 for no limit. A query costs 1, a payment 10, and 50 µs
+    /// of a getter 1. The time spent on an address's connections and on its subscriptions is
+    /// limited too. Clients on this machine are free, except proxies.
     pub rate_per_s: u32,
-    /// Addresses or networks (`10.0.0.0/8`) of clients that are as free as those on this machine, such as load generators. This also holds
-    /// behind a proxy. Each of them can overload the node.
+    /// Addresses or networks (`10.0.0.0/8`) of clients that are as free as those on this machine,
+    /// such as load generators. This also holds behind a proxy. Each of them can overload the node.
     pub exempt: Vec<String>,
     /// How much unused rate a client may save up, in milliseconds.
     pub rate_burst_ms: u32,
@@ -42,18 +46,22 @@ pub struct RpcConfig {
     pub call_timeout_ms: u32,
     /// How long a reader may accept no data.
     pub write_timeout_ms: u32,
-    /// Interval between pings of a WebSocket. A peer that is silent for twice as long is disconnected.
+    /// Interval between pings of a WebSocket. A peer that is silent for twice as long is
+    /// disconnected.
     pub ping_ms: u32,
-    /// Addresses or networks (`10.0.0.0/8`) of proxies in front of the endpoint. Only their header `X-Forwarded-For` is
-    /// used, and limits apply to the client it names.
+    /// Addresses or networks (`10.0.0.0/8`) of proxies in front of the endpoint. Only their header
+    /// `X-Forwarded-For` is used, and limits apply to the client it names.
     pub proxies: Vec<String>,
-    /// Names accepted in `Host`, beside `localhost` and IP addresses. On a closed network, also list the IP address that clients dial if it is
-    /// not the machine's own, because logins are signed for it.
+    /// Names accepted in `Host`, beside `localhost` and IP addresses. On a closed network, also
+    /// list the IP address that clients dial if it is not the machine's own, because logins are
+    /// signed for it.
     pub allowed_hosts: Vec<String>,
-    /// Values accepted in `Origin`, beside that of the endpoint itself. Requests without `Origin` do not come from web pages. `*` lets
-    /// every page call, which suits an endpoint that the whole world can reach anyway.
+    /// Values accepted in `Origin`, beside that of the endpoint itself. Requests without `Origin`
+    /// do not come from web pages. `*` lets every page call, which suits an endpoint that the whole
+    /// world can reach anyway.
     pub allowed_origins: Vec<String>,
-    /// Whether every web page that comes from this machine may use the endpoint. For development networks.
+    /// Whether every web page that comes from this machine may use the endpoint. For development
+    /// networks.
     pub local_pages: bool,
 }
 

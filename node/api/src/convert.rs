@@ -7,8 +7,8 @@ use smt_types::header::HeaderSignature;
 use smt_types::payment::{FormError, MAX_CALL_BYTES, MAX_MEMO_BYTES, MAX_PAYMENT_BYTES};
 use smt_types::seat::MAX_HAND_OVER_BYTES;
 use smt_types::{
-    Address, Canonical, DecodeError, Digest, HandOver, JubSignature, NetworkId, PaymentId, ReplicaIndex, ShardAddress,
-    Signature, SignedOperation, SignedPayment,
+    Address, Canonical, DecodeError, Digest, HandOver, JubSignature, NetworkId, PaymentId,
+    ReplicaIndex, ShardAddress, Signature, SignedOperation, SignedPayment,
 };
 
 /// Offset of the memo's length in a payment, after network, payer key, seq, payee and amount.
@@ -19,8 +19,11 @@ pub const MEMO_LENGTH_OFFSET: usize = 4 + 32 + 8 + 32 + 8;
 /// # Errors
 /// `memo_too_long`, `weak_key` or `bad_encoding`.
 pub fn signed_payment(bytes: &HexBytes) -> Result<SignedPayment, RpcError> {
-    let memo =
-        bytes.0.get(MEMO_LENGTH_OFFSET..).and_then(|rest| rest.first_chunk::<4>()).map(|b| u32::from_le_bytes(*b));
+    let memo = bytes
+        .0
+        .get(MEMO_LENGTH_OFFSET..)
+        .and_then(|rest| rest.first_chunk::<4>())
+        .map(|b| u32::from_le_bytes(*b));
     if let Some(memo) = memo.and_then(|length| usize::try_from(length).ok())
         && memo > MAX_CALL_BYTES
         && memo <= bytes.0.len()
@@ -28,7 +31,9 @@ pub fn signed_payment(bytes: &HexBytes) -> Result<SignedPayment, RpcError> {
         return Err(FormError::MemoTooLong(memo).into());
     }
     SignedPayment::from_bytes(&bytes.0, MAX_PAYMENT_BYTES).map_err(|error| match error {
-        DecodeError::WeakKey => RpcError::new(ErrorKind::WeakKey, "the payer's key has small order"),
+        DecodeError::WeakKey => {
+            RpcError::new(ErrorKind::WeakKey, "the payer's key has small order")
+        }
         other => RpcError::new(ErrorKind::BadEncoding, format!("not a signed payment: {other}")),
     })
 }
@@ -37,7 +42,9 @@ pub fn signed_payment(bytes: &HexBytes) -> Result<SignedPayment, RpcError> {
 ///
 /// # Errors
 /// [`DecodeError`] for a signature of another length.
-pub fn header_signatures(signatures: &[crate::schema::HeaderSignature]) -> Result<Vec<HeaderSignature>, DecodeError> {
+pub fn header_signatures(
+    signatures: &[crate::schema::HeaderSignature],
+) -> Result<Vec<HeaderSignature>, DecodeError> {
     let each = signatures.iter().map(|signature| {
         Ok(HeaderSignature {
             replica: ReplicaIndex(signature.replica),
@@ -53,17 +60,29 @@ pub fn header_signatures(signatures: &[crate::schema::HeaderSignature]) -> Resul
 /// # Errors
 /// [`DecodeError`].
 pub fn hand_overs(reply: &crate::schema::HandOvers) -> Result<Vec<HandOver>, DecodeError> {
-    reply.hand_overs.iter().map(|bytes| HandOver::from_bytes(&bytes.0, MAX_HAND_OVER_BYTES)).collect()
+    reply
+        .hand_overs
+        .iter()
+        .map(|bytes| HandOver::from_bytes(&bytes.0, MAX_HAND_OVER_BYTES))
+        .collect()
 }
 
-/// Checks network, amount and payee, in this order; needs neither state nor signature. `payer`: the payer's address.
+/// Checks network, amount and payee, in this order; needs neither state nor signature. `payer`: the
+/// payer's address.
 ///
 /// # Errors
 /// `wrong_network`, `amount_zero` or `self_payment`.
-pub fn check_payment(signed: &SignedPayment, payer: &Address, network: NetworkId) -> Result<(), RpcError> {
+pub fn check_payment(
+    signed: &SignedPayment,
+    payer: &Address,
+    network: NetworkId,
+) -> Result<(), RpcError> {
     let payment = &signed.payment;
     if payment.network != network {
-        let text = format!("the payment is for network {}, but this is network {network}", payment.network);
+        let text = format!(
+            "the payment is for network {}, but this is network {network}",
+            payment.network
+        );
         return Err(RpcError::new(ErrorKind::WrongNetwork, text).with("network", network));
     }
     Ok(payment.check_form(payer)?)
@@ -75,7 +94,8 @@ impl From<FormError> for RpcError {
             FormError::AmountZero => ErrorKind::AmountZero,
             FormError::SelfPayment => ErrorKind::SelfPayment,
             FormError::MemoTooLong(_) => {
-                return RpcError::new(ErrorKind::MemoTooLong, error.to_string()).with("max", MAX_MEMO_BYTES);
+                return RpcError::new(ErrorKind::MemoTooLong, error.to_string())
+                    .with("max", MAX_MEMO_BYTES);
             }
         };
         RpcError::new(kind, error.to_string())
@@ -95,7 +115,8 @@ pub fn address(text: &AddressText, hrp: Hrp) -> Result<Address, RpcError> {
         Ok((found, address)) if found == hrp => Ok(address),
         Ok((found, _)) => Err(wrong_prefix(found.as_str())),
         Err(error @ AddressError::Prefix) => {
-            Err(RpcError::new(ErrorKind::WrongPrefix, error.to_string()).with("prefix", hrp.as_str()))
+            Err(RpcError::new(ErrorKind::WrongPrefix, error.to_string())
+                .with("prefix", hrp.as_str()))
         }
         Err(error) => Err(RpcError::new(ErrorKind::BadAddress, error.to_string())),
     }
@@ -115,7 +136,8 @@ pub fn shard(word: &ShardWord, level: u8) -> Result<ShardAddress, RpcError> {
     match word.0.parse::<ShardAddress>() {
         Ok(shard) if shard.level() == level => Ok(shard),
         Ok(_) => {
-            let text = format!("there is no shard {word}: shards of this network have {level} trits");
+            let text =
+                format!("there is no shard {word}: shards of this network have {level} trits");
             Err(RpcError::new(ErrorKind::UnknownShard, text))
         }
         Err(error) => Err(RpcError::new(ErrorKind::UnknownShard, error.to_string())),
@@ -152,7 +174,9 @@ impl From<Hex32> for PaymentId {
 /// `weak_key`, `operation_too_long` or `bad_encoding`.
 pub fn signed_operation(bytes: &HexBytes, max: usize) -> Result<SignedOperation, RpcError> {
     SignedOperation::from_bytes(&bytes.0, max).map_err(|error| match error {
-        DecodeError::WeakKey => RpcError::new(ErrorKind::WeakKey, "the caller's key has small order"),
+        DecodeError::WeakKey => {
+            RpcError::new(ErrorKind::WeakKey, "the caller's key has small order")
+        }
         DecodeError::TooLong { got, max } => RpcError::new(
             ErrorKind::OperationTooLong,
             format!("the operation has {got} bytes; at most {max} are allowed"),
@@ -181,7 +205,10 @@ mod tests {
         assert_eq!(kind_of([good.clone(), vec![0]].concat()), ErrorKind::BadEncoding);
         let mut long_memo = good.clone();
         let memo_end = MEMO_LENGTH_OFFSET + 4 + vector::MEMO.len();
-        long_memo.splice(MEMO_LENGTH_OFFSET..memo_end, 1030u32.to_le_bytes().into_iter().chain([b'x'; 1030]));
+        long_memo.splice(
+            MEMO_LENGTH_OFFSET..memo_end,
+            1030u32.to_le_bytes().into_iter().chain([b'x'; 1030]),
+        );
         assert_eq!(kind_of(long_memo), ErrorKind::MemoTooLong);
         let mut weak = good;
         weak[4..36].fill(0);
@@ -212,7 +239,10 @@ mod tests {
         let dev = address_text(&payee, Hrp::Dev);
         assert_eq!(address(&dev, Hrp::Dev).unwrap(), payee);
         assert_eq!(address(&dev, Hrp::Main).unwrap_err().kind, ErrorKind::WrongPrefix);
-        assert_eq!(address(&"btc1qqqq".into(), Hrp::Main).unwrap_err().kind, ErrorKind::WrongPrefix);
+        assert_eq!(
+            address(&"btc1qqqq".into(), Hrp::Main).unwrap_err().kind,
+            ErrorKind::WrongPrefix
+        );
         let flipped = if dev.0.ends_with('q') { 'p' } else { 'q' };
         let mistyped = AddressText(format!("{}{flipped}", &dev.0[..dev.0.len() - 1]));
         assert_eq!(address(&mistyped, Hrp::Dev).unwrap_err().kind, ErrorKind::BadAddress);

@@ -1,7 +1,9 @@
-//! JSON schemas of requests and replies, and what is derived from them: examples, and the names of types in the reference.
+//! JSON schemas of requests and replies, and what is derived from them: examples, and the names of
+//! types in the reference.
 //!
-//! Structs and enums derive [`JsonSchema`], which takes its descriptions from their doc comments. The basic types in
-//! [`wire`](crate::wire) state their own schema, with their name in the reference as `title` and one value in `examples`.
+//! Structs and enums derive [`JsonSchema`], which takes its descriptions from their doc comments.
+//! The basic types in [`wire`](crate::wire) state their own schema, with their name in the
+//! reference as `title` and one value in `examples`.
 
 use schemars::generate::SchemaSettings;
 use schemars::transform::{RecursiveTransform, Transform as _};
@@ -42,13 +44,16 @@ pub(crate) use inline_schema;
 /// A generator that refers to named types where OpenRPC keeps them.
 pub(crate) fn generator() -> SchemaGenerator {
     let settings = SchemaSettings::draft2020_12().for_serialize();
-    settings.with(|settings| settings.definitions_path = "/components/schemas".into()).into_generator()
+    settings
+        .with(|settings| settings.definitions_path = "/components/schemas".into())
+        .into_generator()
 }
 
 /// Brings a derived schema into the form that `rpc.discover` publishes.
 pub(crate) fn tidy(mut schema: Value) -> Value {
     let mut transform = RecursiveTransform(|schema: &mut Schema| {
-        let required: Vec<String> = required(schema.as_value()).into_iter().map(str::to_owned).collect();
+        let required: Vec<String> =
+            required(schema.as_value()).into_iter().map(str::to_owned).collect();
         let Some(schema) = schema.as_object_mut() else { return };
         if let Some(Value::String(text)) = schema.get_mut("description") {
             *text = text.replace('\n', " ");
@@ -56,7 +61,8 @@ pub(crate) fn tidy(mut schema: Value) -> Value {
         if schema.get("format").is_some_and(|format| format == "uint32") {
             schema.insert("maximum".into(), u32::MAX.into());
         }
-        let fields = schema.get_mut("properties").and_then(Value::as_object_mut).into_iter().flatten();
+        let fields =
+            schema.get_mut("properties").and_then(Value::as_object_mut).into_iter().flatten();
         fields
             .filter(|(name, _)| !required.contains(name))
             .filter_map(|(_, field)| field.as_object_mut())
@@ -71,7 +77,9 @@ pub(crate) fn tidy(mut schema: Value) -> Value {
 
 /// An optional field without a value is left out, so it is never null.
 fn forbid_null(field: &mut Map<String, Value>) {
-    if let Some(Value::Object(inner)) = field.remove("anyOf").and_then(|choices| choices.get(0).cloned()) {
+    if let Some(Value::Object(inner)) =
+        field.remove("anyOf").and_then(|choices| choices.get(0).cloned())
+    {
         field.extend(inner);
     }
     if let Some(kind) = field.get("type").and_then(|kinds| kinds.get(0).cloned()) {
@@ -88,7 +96,13 @@ pub fn referenced(schema: &Value) -> Option<&str> {
 /// The fields that a struct always has, in order.
 #[must_use]
 pub fn required(schema: &Value) -> Vec<&str> {
-    schema.get("required").and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str).collect()
+    schema
+        .get("required")
+        .and_then(Value::as_array)
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str)
+        .collect()
 }
 
 /// A type's name for readers, such as `array of hex string`.
@@ -111,7 +125,9 @@ fn example(schema: &Value, types: &Map<String, Value>) -> Value {
     if let Some(value) = first("examples").or(schema.get("const")) {
         return value.clone();
     }
-    if let Some(inner) = referenced(schema).and_then(|name| types.get(name)).or(first("oneOf")).or(first("anyOf")) {
+    if let Some(inner) =
+        referenced(schema).and_then(|name| types.get(name)).or(first("oneOf")).or(first("anyOf"))
+    {
         return example(inner, types);
     }
     match first("type").or(schema.get("type")).and_then(Value::as_str) {
@@ -126,7 +142,8 @@ fn example(schema: &Value, types: &Map<String, Value>) -> Value {
     }
 }
 
-/// The JSON names of a struct's fields or an enum's values, in the order of their declaration, which a schema does not keep.
+/// The JSON names of a struct's fields or an enum's values, in the order of their declaration,
+/// which a schema does not keep.
 pub(crate) fn names<T: DeserializeOwned>() -> List {
     T::deserialize(Names(&[])).err().map_or(&[], |names| names.0)
 }
@@ -151,11 +168,21 @@ impl<'de> Deserializer<'de> for Names {
         Err(self)
     }
 
-    fn deserialize_struct<V: Visitor<'de>>(self, _: &str, fields: List, _: V) -> Result<V::Value, Names> {
+    fn deserialize_struct<V: Visitor<'de>>(
+        self,
+        _: &str,
+        fields: List,
+        _: V,
+    ) -> Result<V::Value, Names> {
         Err(Names(fields))
     }
 
-    fn deserialize_enum<V: Visitor<'de>>(self, _: &str, values: List, _: V) -> Result<V::Value, Names> {
+    fn deserialize_enum<V: Visitor<'de>>(
+        self,
+        _: &str,
+        values: List,
+        _: V,
+    ) -> Result<V::Value, Names> {
         Err(Names(values))
     }
 

@@ -1,8 +1,10 @@
-//! Errors of the JSON interface: a JSON-RPC code, a message with values, and two fields for programs. `data.kind` is a
-//! name that never changes its meaning; `data.retryable` tells whether to try again.
+//! Errors of the JSON interface: a JSON-RPC code, a message with values, and two fields for
+//! programs. `data.kind` is a name that never changes its meaning; `data.retryable` tells whether
+//! to try again.
 //!
-//! Codes are those of JSON-RPC 2.0 if it has one. The others are those of EIP-1474: −32000 invalid input, −32001 not
-//! found, −32002 unavailable, −32003 rejected, −32004 not supported, −32005 limit exceeded.
+//! Codes are those of JSON-RPC 2.0 if it has one. The others are those of EIP-1474: −32000 invalid
+//! input, −32001 not found, −32002 unavailable, −32003 rejected, −32004 not supported, −32005 limit
+//! exceeded.
 
 use crate::stage::Stage;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -63,15 +65,19 @@ kinds! {
     InvalidRequest = "invalid_request", -32600, false;
     /// The endpoint does not accept this `Host` or `Origin` header.
     Forbidden = "forbidden", -32600, false;
-    /// The method controls the node, and the request lacks the node's token (`Authorization: Bearer …`).
+    /// The method controls the node, and the request lacks the node's token
+    /// (`Authorization: Bearer …`).
     Unauthorized = "unauthorized", -32600, false;
-    /// The call needs a [login](rpc.md#login): the getter asks for its caller, or the network is closed.
+    /// The call needs a [login](rpc.md#login): the getter asks for its caller, or the network is
+    /// closed.
     LoginRequired = "login_required", -32003, false;
-    /// The login has expired, or was signed for another node. Sign a new challenge, and repeat the call.
+    /// The login has expired, or was signed for another node. Sign a new challenge, and repeat the
+    /// call.
     LoginExpired = "login_expired", -32000, false;
     /// The login is malformed, has an invalid signature, or was signed for another network or host.
     BadLogin = "bad_login", -32000, false;
-    /// The network is [closed](../concepts/privacy.md), and the key that has logged in may not see this.
+    /// The network is [closed](../concepts/privacy.md), and the key that has logged in may not see
+    /// this.
     AccessDenied = "access_denied", -32003, false;
     /// There is no such method. `rpc.discover` lists all methods.
     UnknownMethod = "unknown_method", -32601, false;
@@ -103,18 +109,20 @@ kinds! {
     BadSignature = "bad_signature", -32000, false;
     /// The key of the payer or caller has small order, so anyone could sign for it.
     WeakKey = "weak_key", -32000, false;
-    /// Another payment of this payer has used this seq; the message names it. (Sending the same payment again is no
-    /// error: the answer is its stage.) For an operation: another one in its lane.
+    /// Another payment of this payer has used this seq; the message names it. (Sending the same
+    /// payment again is no error: the answer is its stage.) For an operation: another one in its
+    /// lane.
     SeqUsed = "seq_used", -32003, false;
-    /// Another payment of this payer is locked at this seq, but not applied yet; the message names it. Send that one
-    /// again. Never sign a second payment with the same seq. For an operation: another one is pending at this seq of its lane.
+    /// Another payment of this payer is locked at this seq, but not applied yet; the message names
+    /// it. Send that one again. Never sign a second payment with the same seq. For an operation:
+    /// another one is pending at this seq of its lane.
     SeqConflict = "seq_conflict", -32003, false;
     /// The seq is too far ahead of the next one of the payer, or of the operation's lane.
     SeqTooHigh = "seq_too_high", -32003, true;
     /// The amount is zero.
     AmountZero = "amount_zero", -32000, false;
-    /// The balance does not cover the amount and the fee, and no money arrived while the node held the payment. The same
-    /// bytes may be sent again when the account has money.
+    /// The balance does not cover the amount and the fee, and no money arrived while the node held
+    /// the payment. The same bytes may be sent again when the account has money.
     InsufficientFunds = "insufficient_funds", -32003, true;
     /// Payer and payee are the same account.
     SelfPayment = "self_payment", -32000, false;
@@ -124,36 +132,41 @@ kinds! {
     UnknownAccount = "unknown_account", -32001, false;
     /// This node does not know the payment.
     UnknownTransaction = "unknown_transaction", -32001, false;
-    /// The node no longer has the data, or never had it: it keeps only recent epochs, or has fetched its state from
-    /// others. `data.details.first_epoch` is the first complete epoch. Query a node that keeps its full history. For a
-    /// submitted payment: its seq is used, but the node does not know by which payment. It may have been this one, so
-    /// do not sign it again.
+    /// The node no longer has the data, or never had it: it keeps only recent epochs, or has
+    /// fetched its state from others. `data.details.first_epoch` is the first complete epoch. Query
+    /// a node that keeps its full history. For a submitted payment: its seq is used, but the node
+    /// does not know by which payment. It may have been this one, so do not sign it again.
     Pruned = "pruned", -32001, false;
     /// There is no object at this address.
     UnknownObject = "unknown_object", -32001, false;
-    /// The operation's payer has too little [gas](../build/gas.md), or the object does not pay for this call. The message says who can change
-    /// that. This endpoint has not accepted the operation, and no seq is used.
+    /// The operation's payer has too little [gas](../build/gas.md), or the object does not pay for
+    /// this call. The message says who can change that. This endpoint has not accepted the
+    /// operation, and no seq is used.
     NoGas = "no_gas", -32003, false;
-    /// The rate at which the object pays for this caller is used up. Send the same bytes again after `retry_after_ms`, or pay with your own
-    /// gas. This endpoint has not accepted the operation, and no seq is used.
+    /// The rate at which the object pays for this caller is used up. Send the same bytes again
+    /// after `retry_after_ms`, or pay with your own gas. This endpoint has not accepted the
+    /// operation, and no seq is used.
     RateUsedUp = "rate_used_up", -32005, true;
     /// This node does not know the operation: it has not run, or was deleted.
     UnknownOperation = "unknown_operation", -32001, false;
-    /// The operation has expired without running, and will never run. That is the endpoint's word, so leave it to the user or the
-    /// application to make the call again.
+    /// The operation has expired without running, and will never run. That is the endpoint's word,
+    /// so leave it to the user or the application to make the call again.
     OperationExpired = "operation_expired", -32003, false;
-    /// The operation cannot run any more, but it may have run: this node lacks outcomes from the ten minutes before its expiry. Send the same
-    /// bytes to a node with a longer history, or read the object's state. Do not simply sign the call again.
+    /// The operation cannot run any more, but it may have run: this node lacks outcomes from the
+    /// ten minutes before its expiry. Send the same bytes to a node with a longer history, or read
+    /// the object's state. Do not simply sign the call again.
     OutcomeUnknown = "outcome_unknown", -32001, false;
-    /// The operation expires more than ten minutes from now, probably because the caller's clock is ahead. Compute the expiry from `time_us` of
-    /// `smt_getTime`. Retrying does not help now, but the signature stays valid: whoever has these bytes can submit them in the ten minutes
-    /// before their expiry. So a call that is signed again is a second call.
+    /// The operation expires more than ten minutes from now, probably because the caller's clock is
+    /// ahead. Compute the expiry from `time_us` of `smt_getTime`. Retrying does not help now, but
+    /// the signature stays valid: whoever has these bytes can submit them in the ten minutes before
+    /// their expiry. So a call that is signed again is a second call.
     ExpiresTooLate = "expires_too_late", -32000, false;
     /// The signed operation has more bytes than are allowed.
     OperationTooLong = "operation_too_long", -32000, false;
-    /// The object's program has refused the operation. `data.details.refusal` is the program's own code for the reason, or [the ledger's](#refusals). The operation has used its
-    /// seq and changed nothing, as with the next five kinds. With `data.details.tried`, a guest's call has failed its [trial](rpc.md#calls-of-guests)
-    /// instead, and has not used its seq.
+    /// The object's program has refused the operation. `data.details.refusal` is the program's own
+    /// code for the reason, or [the ledger's](#refusals). The operation has used its seq and
+    /// changed nothing, as with the next five kinds. With `data.details.tried`, a guest's call has
+    /// failed its [trial](rpc.md#calls-of-guests) instead, and has not used its seq.
     Refused = "refused", -32003, false;
     /// The object's program has no such method.
     NoSuchMethod = "no_such_method", -32003, false;
@@ -167,27 +180,31 @@ kinds! {
     Trapped = "trapped", -32003, false;
     /// The program was not published in this shard.
     UnknownProgram = "unknown_program", -32001, false;
-    /// This node is [behind its shard](rpc.md#how-new-an-answer-is), or has not run the operation that the read names in `after`. Try another node, or
-    /// retry.
+    /// This node is [behind its shard](rpc.md#how-new-an-answer-is), or has not run the operation
+    /// that the read names in `after`. Try another node, or retry.
     Behind = "behind", -32002, true;
     /// This network has no such shard.
     UnknownShard = "unknown_shard", -32001, false;
-    /// The requested item does not exist yet, such as the receipt of a payment that is not final, or the cut of a future epoch.
+    /// The requested item does not exist yet, such as the receipt of a payment that is not final,
+    /// or the cut of a future epoch.
     NotYet = "not_yet", -32002, true;
-    /// Too few replicas of the shard answer for a quorum, or this one accepts no payments now. The outcome is unknown: the payment or
-    /// operation may still be processed. Sending the same bytes again, here or to another replica, is safe.
+    /// Too few replicas of the shard answer for a quorum, or this one accepts no payments now. The
+    /// outcome is unknown: the payment or operation may still be processed. Sending the same bytes
+    /// again, here or to another replica, is safe.
     ShardUnavailable = "shard_unavailable", -32002, true;
-    /// The node has too much work queued; the message names the limit. It has not kept the payment or operation. Other replicas
-    /// may still hold an operation, so send the same bytes again.
+    /// The node has too much work queued; the message names the limit. It has not kept the payment
+    /// or operation. Other replicas may still hold an operation, so send the same bytes again.
     Overloaded = "overloaded", -32005, true;
-    /// The node stopped retrying before the payment was certified or the operation was ordered. It may still go through, so resubmit the same bytes.
+    /// The node stopped retrying before the payment was certified or the operation was ordered. It
+    /// may still go through, so resubmit the same bytes.
     Expired = "expired", -32003, true;
-    /// The payment has not reached the wanted stage in time. `data.stage` is the stage it has reached. The payment
-    /// continues.
+    /// The payment has not reached the wanted stage in time. `data.stage` is the stage it has
+    /// reached. The payment continues.
     Timeout = "timeout", -32002, true;
     /// The payment's slot is void, because the payer has signed two payments with that seq.
     SlotVoid = "void", -32003, false;
-    /// The amount is too large for the faucet, or today's limit is reached. Then `retry_after_ms` is the time until it ends.
+    /// The amount is too large for the faucet, or today's limit is reached. Then `retry_after_ms`
+    /// is the time until it ends.
     FaucetLimit = "faucet_limit", -32005, true;
     /// The faucet has too little money, until somebody refills it. `left` is what it can still pay.
     FaucetDrained = "faucet_drained", -32003, false;
@@ -203,7 +220,8 @@ impl fmt::Display for ErrorKind {
     }
 }
 
-/// Longest message of an error, in bytes. A message may quote the request, so a longer one loses its middle.
+/// Longest message of an error, in bytes. A message may quote the request, so a longer one loses
+/// its middle.
 pub const MESSAGE_BYTES_MAX: usize = 1 << 10;
 
 fn shortened(message: String) -> String {
@@ -213,7 +231,8 @@ fn shortened(message: String) -> String {
         return message;
     }
     let (head, _) = message.split_at(message.floor_char_boundary(KEPT));
-    let (_, tail) = message.split_at(message.ceil_char_boundary(message.len().saturating_sub(KEPT)));
+    let (_, tail) =
+        message.split_at(message.ceil_char_boundary(message.len().saturating_sub(KEPT)));
     [head, ELLIPSIS, tail].concat()
 }
 
@@ -238,7 +257,13 @@ impl RpcError {
     #[must_use]
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> RpcError {
         let message = shortened(message.into());
-        RpcError { kind, message, retryable: kind.retryable(), stage: None, details: BTreeMap::new() }
+        RpcError {
+            kind,
+            message,
+            retryable: kind.retryable(),
+            stage: None,
+            details: BTreeMap::new(),
+        }
     }
 
     /// Adds the stage reached.
@@ -297,11 +322,13 @@ impl Serialize for RpcError {
 }
 
 impl<'de> Deserialize<'de> for RpcError {
-    /// A kind unknown to this version becomes `internal`, with its name in `details.kind`. `retryable` and the message
-    /// are kept.
+    /// A kind unknown to this version becomes `internal`, with its name in `details.kind`.
+    /// `retryable` and the message are kept.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let wire = Wire::deserialize(deserializer)?;
-        let data = wire.data.ok_or_else(|| D::Error::custom(format_args!("error {} has no data", wire.code)))?;
+        let data = wire
+            .data
+            .ok_or_else(|| D::Error::custom(format_args!("error {} has no data", wire.code)))?;
         let known = ErrorKind::from_word(&data.kind);
         let mut details = data.details;
         if known.is_none() {
@@ -367,8 +394,9 @@ mod tests {
 
     #[test]
     fn wire_form_is_stable_and_reads_back() {
-        let error =
-            RpcError::new(ErrorKind::Timeout, "waited 5000 ms for final").at_stage(Stage::Certified).with("id", 7);
+        let error = RpcError::new(ErrorKind::Timeout, "waited 5000 ms for final")
+            .at_stage(Stage::Certified)
+            .with("id", 7);
         let json = serde_json::to_value(&error).unwrap();
         assert_eq!(
             json,
@@ -380,7 +408,8 @@ mod tests {
 
     #[test]
     fn kind_of_a_newer_server_keeps_its_word() {
-        let json = json!({"code": -32000, "message": "m", "data": {"kind": "novel", "retryable": false}});
+        let json =
+            json!({"code": -32000, "message": "m", "data": {"kind": "novel", "retryable": false}});
         let error: RpcError = serde_json::from_value(json).unwrap();
         assert_eq!((error.kind, error.retryable), (ErrorKind::Internal, false));
         assert_eq!(error.details.get("kind").map(String::as_str), Some("novel"));

@@ -1,4 +1,5 @@
-//! The worked example of `docs/reference/formats.md`, computed from fixed seeds by the code that the node runs.
+//! The worked example of `docs/reference/formats.md`, computed from fixed seeds by the code that
+//! the node runs.
 
 use smt_ledger::history::{Entry, Fate, SeqProof, Transactions, commitment};
 use smt_ledger::objects::built_in;
@@ -11,9 +12,9 @@ use smt_types::crypto::{JubSecretKey, SecretKey};
 use smt_types::receipt::AppliedPart;
 use smt_types::vote::Applied;
 use smt_types::{
-    Amount, BatchHeader, BatchNumber, Bitmap, Canonical, Committee, DenseTime, Digest, Epoch, Genesis, Lamport,
-    NetworkId, Operation, Payment, Purpose, Receipt, ReplicaIndex, ReplicaKeys, Rules, Seq, ShardAddress,
-    SignedOperation, SignedPayment, Slot,
+    Amount, BatchHeader, BatchNumber, Bitmap, Canonical, Committee, DenseTime, Digest, Epoch,
+    Genesis, Lamport, NetworkId, Operation, Payment, Purpose, Receipt, ReplicaIndex, ReplicaKeys,
+    Rules, Seq, ShardAddress, SignedOperation, SignedPayment, Slot,
 };
 
 /// Network of the example.
@@ -50,7 +51,8 @@ pub fn signed_payment() -> SignedPayment {
     .sign(&payer())
 }
 
-/// An operation of the payer, signed: `put ["colour", "red"]` at the built-in object of a network of one shard.
+/// An operation of the payer, signed: `put ["colour", "red"]` at the built-in object of a network
+/// of one shard.
 #[must_use]
 pub fn signed_operation() -> SignedOperation {
     let mut arguments = Vec::new();
@@ -78,7 +80,9 @@ pub(crate) fn address() -> String {
 /// A committee of three in the only shard of its network.
 #[must_use]
 pub fn committee() -> Committee {
-    let keys = replicas().map(|(_, ed25519)| ReplicaKeys::prove(&ed25519, &JubSecretKey::from_seed(*ed25519.seed())));
+    let keys = replicas().map(|(_, ed25519)| {
+        ReplicaKeys::prove(&ed25519, &JubSecretKey::from_seed(*ed25519.seed()))
+    });
     Committee::assume_possessed(NETWORK, ShardAddress::ROOT, keys.collect())
         .expect("three replicas with different seeds are a committee")
 }
@@ -87,7 +91,8 @@ fn replicas() -> impl Iterator<Item = (ReplicaIndex, SecretKey)> {
     (0..3u8).map(|i| (ReplicaIndex(i), SecretKey::from_seed([REPLICA_SEED.saturating_add(i); 32])))
 }
 
-/// A receipt of the payment: the first of two in a batch, applied by replicas 0 and 2 in epochs 4 and 5.
+/// A receipt of the payment: the first of two in a batch, applied by replicas 0 and 2 in epochs 4
+/// and 5.
 #[must_use]
 pub fn receipt() -> Receipt {
     let committee = committee();
@@ -135,8 +140,11 @@ pub fn genesis() -> (Genesis, GenesisState) {
         let key = SecretKey::from_seed([GENESIS_SEED.saturating_add(place); 32]);
         ReplicaKeys::prove(&key, &JubSecretKey::from_seed(*key.seed()))
     };
-    let committee =
-        |shard: u8| Bounded::truncated((0..3).map(|i| keys(shard.saturating_mul(3).saturating_add(i))).collect());
+    let committee = |shard: u8| {
+        Bounded::truncated(
+            (0..3).map(|i| keys(shard.saturating_mul(3).saturating_add(i))).collect(),
+        )
+    };
     let account = |seed: u8| (SecretKey::from_seed([seed; 32]).public().address(), Amount(1_000));
     let mut accounts: Vec<_> = [PAYER_SEED, PAYEE_SEED, 3].map(account).to_vec();
     accounts.sort_unstable_by_key(|(address, _)| *address);
@@ -156,12 +164,14 @@ pub fn genesis() -> (Genesis, GenesisState) {
         pool: None,
         predecessor: None,
     };
-    let committees = genesis.check().expect("nine replicas with different seeds are three committees");
+    let committees =
+        genesis.check().expect("nine replicas with different seeds are three committees");
     let state = GenesisState::build(&genesis, &committees).expect("three balances make a state");
     (genesis, state)
 }
 
-/// The parts of a state with three accounts, a proof of the payer's and one of the absence of an address of 32 bytes ee.
+/// The parts of a state with three accounts, a proof of the payer's and one of the absence of an
+/// address of 32 bytes ee.
 #[must_use]
 pub fn account_proofs() -> (StateParts, AccountProof, AccountProof) {
     let payer = payer().public().address().0;
@@ -172,7 +182,8 @@ pub fn account_proofs() -> (StateParts, AccountProof, AccountProof) {
         sum: balance,
     };
     let mut trie = Trie::new(0);
-    let accounts = [(payer, Some(leaf(5_000, 1))), (payee, Some(leaf(1_000, 0))), (third, Some(leaf(7, 0)))];
+    let accounts =
+        [(payer, Some(leaf(5_000, 1))), (payee, Some(leaf(1_000, 0))), (third, Some(leaf(7, 0)))];
     let root = trie.update(&accounts).expect("three small balances fit a sum");
     let parts = StateParts {
         accounts: Digest(root.hash),
@@ -192,7 +203,10 @@ pub fn account_proofs() -> (StateParts, AccountProof, AccountProof) {
 pub fn seq_proofs() -> (StateParts, SeqProof, SeqProof) {
     let paid = signed_payment().payment;
     let (first, second) = (paid.slot(), Slot { seq: Seq(1), ..paid.slot() });
-    let fates = [Entry { slot: first, fate: Fate::Payment(paid.id()) }, Entry { slot: second, fate: Fate::Void }];
+    let fates = [
+        Entry { slot: first, fate: Fate::Payment(paid.id()) },
+        Entry { slot: second, fate: Fate::Void },
+    ];
     let mut log = HistoryLog::new();
     let epochs = [&[][..], &fates, &[]].into_iter().zip(1..).map(|(entries, epoch)| {
         let transactions = Transactions::new(Epoch(epoch), entries).expect("each slot comes once");
@@ -201,8 +215,10 @@ pub fn seq_proofs() -> (StateParts, SeqProof, SeqProof) {
     });
     let transactions = epochs.collect::<Vec<_>>().swap_remove(1);
     let parts = StateParts { history: commitment(log.history()), ..account_proofs().0 };
-    let proof =
-        |slot: &Slot| SeqProof { parts, slot: transactions.prove(slot, &log).expect("the log keeps all its nodes") };
+    let proof = |slot: &Slot| SeqProof {
+        parts,
+        slot: transactions.prove(slot, &log).expect("the log keeps all its nodes"),
+    };
     (parts, proof(&first), proof(&second))
 }
 

@@ -1,7 +1,8 @@
 //! The JSON-RPC interface of a node: its methods, types and errors, and a client.
 //!
-//! The method table ([`methods`]) defines the [`Backend`] trait, the server's dispatcher, `rpc.discover` ([`openrpc`]), the
-//! reference in the book and the typed [`Client`]. So a method exists either everywhere or nowhere.
+//! The method table ([`methods`]) defines the [`Backend`] trait, the server's dispatcher,
+//! `rpc.discover` ([`openrpc`]), the reference in the book and the typed [`Client`]. So a method
+//! exists either everywhere or nowhere.
 //!
 //! | module | purpose |
 //! | --- | --- |

@@ -1,8 +1,11 @@
-//! Limits the memory that an endpoint holds for its clients: running requests, and unsent replies and events.
+//! Limits the memory that an endpoint holds for its clients: running requests, and unsent replies
+//! and events.
 //!
-//! A quarter is divided equally among connections. What a connection needs beyond that counts for its client's address, so that more
-//! connections do not get a client more. Another quarter gives up to 256 addresses a part each. Of the remaining half, an address may use a
-//! quarter of what is free at that moment, its /56 a third, and its /48 a half. Requests beyond that are refused; nothing waits for memory.
+//! A quarter is divided equally among connections. What a connection needs beyond that counts for
+//! its client's address, so that more connections do not get a client more. Another quarter gives
+//! up to 256 addresses a part each. Of the remaining half, an address may use a quarter of what is
+//! free at that moment, its /56 a third, and its /48 a half. Requests beyond that are refused;
+//! nothing waits for memory.
 
 use crate::error::{ErrorKind, RpcError};
 use ipnet::IpNet;
@@ -12,10 +15,12 @@ use std::net::IpAddr;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The memory of a running call beside its parameters, about. It also covers a reply of up to this length.
+/// The memory of a running call beside its parameters, about. It also covers a reply of up to this
+/// length.
 pub const CALL_BYTES: usize = 4 << 10;
 
-/// What a client and each wider network around it may hold: so many parts, and the free memory of the common half divided by so much.
+/// What a client and each wider network around it may hold: so many parts, and the free memory of
+/// the common half divided by so much.
 const LIMITS: [(usize, usize); 3] = [(1, 4), (2, 3), (4, 2)];
 
 /// Numbers the connections of all accounts.
@@ -74,10 +79,12 @@ pub struct Charge {
 }
 
 impl Memory {
-    /// An account of `max` bytes for at most `connections` connections. With 0, there are no guarantees for connections.
+    /// An account of `max` bytes for at most `connections` connections. With 0, there are no
+    /// guarantees for connections.
     pub fn new(max: usize, connections: usize) -> Arc<Memory> {
         let parts = if connections == 0 { PARTS_MAX } else { connections.min(PARTS_MAX) };
-        let [guaranteed, part] = [connections, parts].map(|count| (max / 4).checked_div(count).unwrap_or(0));
+        let [guaranteed, part] =
+            [connections, parts].map(|count| (max / 4).checked_div(count).unwrap_or(0));
         Arc::new(Memory { used: Mutex::default(), max, guaranteed, part })
     }
 
@@ -94,7 +101,10 @@ impl Memory {
     fn has_room(&self, used: &Used, clients: &[Client], more: usize) -> bool {
         let free = (self.max / 2).saturating_sub(used.common);
         let is_within = |(client, (parts, divisor)): (&Client, (usize, usize))| {
-            let max = self.part.saturating_mul(parts).saturating_add(free.checked_div(divisor).unwrap_or(0));
+            let max = self
+                .part
+                .saturating_mul(parts)
+                .saturating_add(free.checked_div(divisor).unwrap_or(0));
             used.held_by(*client).saturating_add(more) <= max
         };
         let total = used.parts.saturating_add(used.common).saturating_add(more);
@@ -118,9 +128,12 @@ impl Used {
             let after = change(before);
             self.clients.extend((after > 0).then_some((client, after)));
             if level == 0 {
-                self.parts = self.parts.saturating_add(after.min(part)).saturating_sub(before.min(part));
-                self.common =
-                    self.common.saturating_add(after.saturating_sub(part)).saturating_sub(before.saturating_sub(part));
+                self.parts =
+                    self.parts.saturating_add(after.min(part)).saturating_sub(before.min(part));
+                self.common = self
+                    .common
+                    .saturating_add(after.saturating_sub(part))
+                    .saturating_sub(before.saturating_sub(part));
             }
         }
     }
@@ -129,7 +142,10 @@ impl Used {
 impl Share {
     /// An empty account for a new connection, which counts as a client of its own.
     pub fn of(memory: &Arc<Memory>) -> Share {
-        Share::new(memory, Arc::new([Client::Connection(CONNECTIONS.fetch_add(1, Ordering::Relaxed))]))
+        Share::new(
+            memory,
+            Arc::new([Client::Connection(CONNECTIONS.fetch_add(1, Ordering::Relaxed))]),
+        )
     }
 
     /// The same client's account in another memory.
@@ -139,18 +155,26 @@ impl Share {
     }
 
     fn new(memory: &Arc<Memory>, clients: Arc<[Client]>) -> Share {
-        Share { connection: Arc::new(Connection { of: memory.clone(), guaranteed: AtomicUsize::new(0) }), clients }
+        Share {
+            connection: Arc::new(Connection {
+                of: memory.clone(),
+                guaranteed: AtomicUsize::new(0),
+            }),
+            clients,
+        }
     }
 
     /// The same connection, counted together with all others of this address and of its networks.
     #[must_use]
     pub fn for_address(&self, address: IpAddr) -> Share {
-        let clients = client_networks(address).map(|(network, _)| Client::Network(network)).collect();
+        let clients =
+            client_networks(address).map(|(network, _)| Client::Network(network)).collect();
         Share { connection: self.connection.clone(), clients }
     }
 
-    /// The bytes that all clients in this client's network hold together, without what each connection is guaranteed. The network is the
-    /// widest address prefix for which an account is kept.
+    /// The bytes that all clients in this client's network hold together, without what each
+    /// connection is guaranteed. The network is the widest address prefix for which an account is
+    /// kept.
     pub fn held(&self) -> usize {
         self.clients.last().map_or(0, |widest| self.connection.of.lock().held_by(*widest))
     }
@@ -168,7 +192,8 @@ impl Share {
             if !of.has_room(&used, &self.clients, beyond) {
                 let held = self.clients.first().map_or(0, |client| used.held_by(*client));
                 let text = format!(
-                    "no memory for {bytes} bytes: this client uses {}, and all together use {} of {}; read the pending answers, or ask for less at once",
+                    "no memory for {bytes} bytes: this client uses {}, and all together use {} of \
+                     {}; read the pending answers, or ask for less at once",
                     held.saturating_add(own.load(Ordering::Relaxed)),
                     used.all(),
                     of.max
@@ -192,7 +217,8 @@ impl Charge {
     /// Frees all but `bytes`.
     pub fn shrink(&mut self, bytes: usize) {
         let Connection { of, guaranteed: own } = &*self.share.connection;
-        let (guaranteed, beyond) = (bytes.min(self.guaranteed), bytes.saturating_sub(self.guaranteed).min(self.beyond));
+        let (guaranteed, beyond) =
+            (bytes.min(self.guaranteed), bytes.saturating_sub(self.guaranteed).min(self.beyond));
         let mut used = of.lock();
         if beyond < self.beyond {
             let freed = self.beyond.saturating_sub(beyond);
@@ -219,7 +245,8 @@ mod tests {
     fn ten_thousand_greedy_connections_stay_within_the_bound_and_each_gets_something() {
         const MAX: usize = 256 << 20;
         let memory = Memory::new(MAX, 10_000);
-        let fill = |share: Share| std::iter::from_fn(|| share.take(2 << 10).ok()).collect::<Vec<_>>();
+        let fill =
+            |share: Share| std::iter::from_fn(|| share.take(2 << 10).ok()).collect::<Vec<_>>();
         let held: Vec<_> = (0..10_000).map(|_| fill(Share::of(&memory))).collect();
         assert!(memory.used() <= MAX && held.iter().all(|charges| charges.len() >= 3));
         assert!(held.iter().take(PARTS_MAX).all(|charges| charges.len() >= 128));
@@ -229,8 +256,10 @@ mod tests {
     fn many_connections_do_not_get_an_address_the_memory_of_others() {
         let memory = Memory::new(256 << 20, 10_240);
         let connect = |host: u8| Share::of(&memory).for_address([192, 0, 2, host].into());
-        let fill = |share: Share| std::iter::from_fn(|| share.take(4 << 10).ok()).collect::<Vec<_>>();
-        let held: Vec<_> = (0..150).flat_map(|host| [host; 64]).map(|host| fill(connect(host))).collect();
+        let fill =
+            |share: Share| std::iter::from_fn(|| share.take(4 << 10).ok()).collect::<Vec<_>>();
+        let held: Vec<_> =
+            (0..150).flat_map(|host| [host; 64]).map(|host| fill(connect(host))).collect();
         assert!(held.iter().all(|charges| !charges.is_empty()));
         assert!(connect(200).take(256 << 10).is_ok());
         drop(held);
@@ -238,15 +267,19 @@ mod tests {
     }
 
     #[test]
-    fn a_site_with_many_networks_leaves_most_memory_to_others_and_a_machine_some_to_its_neighbours() {
+    fn a_site_with_many_networks_leaves_most_memory_to_others_and_a_machine_some_to_its_neighbours()
+    {
         const MAX: usize = 256 << 20;
         let memory = Memory::new(MAX, 0);
-        let connect =
-            |site: u16, subnet: u16| Share::of(&memory).for_address([0x2001, 0xdb8, site, subnet, 0, 0, 0, 1].into());
-        let fill = |share: Share| std::iter::from_fn(|| share.take(64 << 10).ok()).collect::<Vec<_>>();
+        let connect = |site: u16, subnet: u16| {
+            Share::of(&memory).for_address([0x2001, 0xdb8, site, subnet, 0, 0, 0, 1].into())
+        };
+        let fill =
+            |share: Share| std::iter::from_fn(|| share.take(64 << 10).ok()).collect::<Vec<_>>();
         let machine = fill(connect(0, 0));
         assert!(connect(0, 1).take(1 << 20).is_ok());
-        let site: Vec<_> = (0..=u16::MAX).step_by(7).map(|subnet| fill(connect(0, subnet))).collect();
+        let site: Vec<_> =
+            (0..=u16::MAX).step_by(7).map(|subnet| fill(connect(0, subnet))).collect();
         assert!(memory.used() < MAX / 5 && connect(1, 0).take(8 << 20).is_ok());
         drop((machine, site));
         assert!(memory.used() == 0 && memory.lock().clients.is_empty());
@@ -258,7 +291,9 @@ mod tests {
         let memory = Memory::new(MAX, 256);
         let greedy = |count: usize| {
             let shares = (0..count).map(|_| Share::of(&memory));
-            shares.map(|share| std::iter::from_fn(|| share.take(64).ok()).collect::<Vec<_>>()).collect::<Vec<_>>()
+            shares
+                .map(|share| std::iter::from_fn(|| share.take(64).ok()).collect::<Vec<_>>())
+                .collect::<Vec<_>>()
         };
         let one = greedy(1);
         assert!((MAX / 11..=MAX / 8).contains(&memory.used()), "{}", memory.used());

@@ -16,8 +16,8 @@ use serde_json::value::RawValue;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-/// Who may call a method. The first two are open to all clients of the endpoint. A proxy before a public endpoint can
-/// use them to decide what to let through.
+/// Who may call a method. The first two are open to all clients of the endpoint. A proxy before a
+/// public endpoint can use them to decide what to let through.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Permission {
     /// Changes nothing.
@@ -62,7 +62,8 @@ pub const CUT_AGE_SECONDS: u64 = 10;
 pub enum Needs {
     /// The state as it is now. The node answers `behind`.
     Present,
-    /// Something that stays true, or that carries its date. The node answers if it has that, and `behind` if not.
+    /// Something that stays true, or that carries its date. The node answers if it has that, and
+    /// `behind` if not.
     Past,
     /// Nothing that could be out of date. The node answers as always.
     Nothing,
@@ -122,7 +123,11 @@ pub struct TypeRow {
 
 impl TypeRow {
     const fn of<T: JsonSchema + DeserializeOwned>() -> TypeRow {
-        TypeRow { schema: SchemaGenerator::subschema_for::<T>, example: T::example, fields: names::<T> }
+        TypeRow {
+            schema: SchemaGenerator::subschema_for::<T>,
+            example: T::example,
+            fields: names::<T>,
+        }
     }
 }
 
@@ -171,7 +176,8 @@ const ACCOUNT_ERRORS: &[ErrorKind] = &[BadAddress, WrongPrefix, UnknownAccount, 
 
 /// Passes the rows to a macro: first the methods of the back end, then those of the server itself.
 ///
-/// The fourth column of a back end's method says how a request names its shard, and which nodes can answer it:
+/// The fourth column of a back end's method says how a request names its shard, and which nodes can
+/// answer it:
 ///
 /// | column | the request is answered by |
 /// | --- | --- |
@@ -531,7 +537,10 @@ impl MethodRow {
     /// The cost of a call with these parameters (JSON text).
     #[must_use]
     pub fn cost_of(&self, params: &str) -> u32 {
-        let items = self.cost_per_item.filter(|_| check_shape(params).is_ok()).map_or(1, |field| items(params, field));
+        let items = self
+            .cost_per_item
+            .filter(|_| check_shape(params).is_ok())
+            .map_or(1, |field| items(params, field));
         self.cost.saturating_mul(items.max(1))
     }
 }
@@ -558,7 +567,8 @@ fn items(params: &str, field: &str) -> u32 {
             deserializer.deserialize_seq(Counting)
         }
     }
-    let fields = serde_json::from_str::<BTreeMap<Cow<'_, str>, &RawValue>>(params).unwrap_or_default();
+    let fields =
+        serde_json::from_str::<BTreeMap<Cow<'_, str>, &RawValue>>(params).unwrap_or_default();
     let list = fields.get(field).and_then(|list| serde_json::from_str::<Count>(list.get()).ok());
     list.map_or(0, |count| count.0)
 }
@@ -581,7 +591,11 @@ mod tests {
     #[test]
     fn every_example_decodes_as_its_type() {
         for row in METHODS {
-            assert!(decodes(row.name, &(row.params.example)(), &(row.reply.example)()), "{}", row.name);
+            assert!(
+                decodes(row.name, &(row.params.example)(), &(row.reply.example)()),
+                "{}",
+                row.name
+            );
         }
     }
 

@@ -16,8 +16,11 @@ pub fn document() -> Value {
     let mut generator = describe::generator();
     let methods: Vec<Value> = METHODS.iter().map(|row| method(row, &mut generator)).collect();
     generator.subschema_for::<Notification>();
-    let schemas: Value =
-        generator.take_definitions(false).into_iter().map(|(name, schema)| (name, tidy(schema))).collect();
+    let schemas: Value = generator
+        .take_definitions(false)
+        .into_iter()
+        .map(|(name, schema)| (name, tidy(schema)))
+        .collect();
     json!({
         "openrpc": OPENRPC_VERSION,
         "info": {
@@ -39,7 +42,8 @@ pub fn text() -> &'static str {
 }
 
 fn method(row: &MethodRow, generator: &mut SchemaGenerator) -> Value {
-    let (request, reply) = ((row.params.schema)(generator).to_value(), (row.reply.schema)(generator).to_value());
+    let (request, reply) =
+        ((row.params.schema)(generator).to_value(), (row.reply.schema)(generator).to_value());
     let request = referenced(&request).and_then(|name| generator.definitions().get(name));
     let request = request.cloned().map(tidy).unwrap_or_default();
     let param = |name: &&str| {
@@ -108,7 +112,13 @@ mod tests {
     #[test]
     fn required_members_of_openrpc_are_there() {
         let document = document();
-        for pointer in ["/openrpc", "/info/title", "/info/version", "/methods/0/name", "/methods/0/result/schema"] {
+        for pointer in [
+            "/openrpc",
+            "/info/title",
+            "/info/version",
+            "/methods/0/name",
+            "/methods/0/result/schema",
+        ] {
             assert!(document.pointer(pointer).is_some(), "{pointer}");
         }
         assert_eq!(document.get("methods").and_then(Value::as_array).unwrap().len(), METHODS.len());

@@ -1,8 +1,8 @@
 //! The JSON interface as Rust types: requests and replies of all methods.
 //!
-//! The field comments appear in the reference of the book and in `rpc.discover`. Requests refuse unknown fields. Replies ignore them, so
-//! that an older client can read a newer server.
-//! 64-bit numbers are decimal strings ([`Decimal`]), bytes are hex ([`HexBytes`], [`Hex32`]).
+//! The field comments appear in the reference of the book and in `rpc.discover`. Requests refuse
+//! unknown fields. Replies ignore them, so that an older client can read a newer server. 64-bit
+//! numbers are decimal strings ([`Decimal`]), bytes are hex ([`HexBytes`], [`Hex32`]).
 
 mod activity;
 mod admin;
@@ -21,26 +21,31 @@ mod seqs;
 mod storage;
 
 pub use activity::{
-    Activity, ActivityQuery, ActivityStep, BusyObject, LISTED_MAX, RecentOperation, RecentPayment, STEP_MS, STEPS_MAX,
-    ShardStatus, Timing,
+    Activity, ActivityQuery, ActivityStep, BusyObject, LISTED_MAX, RecentOperation, RecentPayment,
+    STEP_MS, STEPS_MAX, ShardStatus, Timing,
 };
 pub use admin::{LogFilter, LogFilterSet};
-pub use bulk::{ByIds, Counters, IDS_PER_CALL_MAX, RefusedCount, StagesEvent, StagesText, Transactions};
+pub use bulk::{
+    ByIds, Counters, IDS_PER_CALL_MAX, RefusedCount, StagesEvent, StagesText, Transactions,
+};
 pub use development::{DevelopmentAccount, DevelopmentAccounts};
-pub use epochs::{EpochRows, EpochsQuery, EventRow, OperationRow, PaymentKind, PaymentRow, VoidRow};
+pub use epochs::{
+    EpochRows, EpochsQuery, EventRow, OperationRow, PaymentKind, PaymentRow, VoidRow,
+};
 pub use gas::{GasInfo, Payer, SimulateQuery, Simulation};
 pub use global::{
-    GlobalProof, HandOvers, HandOversQuery, Link, LinkQuery, PaymentProof, ProofStatus, StatePartsQuery,
-    StatePartsReply, SubmittedProof, TriangleProof, TriangleProofQuery,
+    GlobalProof, HandOvers, HandOversQuery, Link, LinkQuery, PaymentProof, ProofStatus,
+    StatePartsQuery, StatePartsReply, SubmittedProof, TriangleProof, TriangleProofQuery,
 };
 pub use kind::NetworkKind;
 pub use limits::{LimitsInfo, PricesInfo};
 pub use login::{LoginChallenge, WILL_BYTES_MAX, WILLS_MAX, Will, WillCount};
 pub use objects::{
-    AnswerEvent, ENTRIES_LIMIT_MAX, FailedReply, MessageOutcome, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent,
-    ObjectInfo, ObjectProofQuery, ObjectQuery, ObjectState, ObjectStateQuery, OperationQuery, OperationRecord,
-    OperationResult, Operations, OperationsQuery, OrdinalQuery, Origin, OutcomeQuery, ProgramQuery, ProgramReply,
-    ReadMode, ReadObject, RecordQuery, Refusal, ReplayQuery, Replayed, SCHEDULED_LISTED_MAX, ScheduleError,
+    AnswerEvent, ENTRIES_LIMIT_MAX, FailedReply, MessageOutcome, OPERATIONS_LIMIT_MAX,
+    ObjectAnswer, ObjectEvent, ObjectInfo, ObjectProofQuery, ObjectQuery, ObjectState,
+    ObjectStateQuery, OperationQuery, OperationRecord, OperationResult, Operations,
+    OperationsQuery, OrdinalQuery, Origin, OutcomeQuery, ProgramQuery, ProgramReply, ReadMode,
+    ReadObject, RecordQuery, Refusal, ReplayQuery, Replayed, SCHEDULED_LISTED_MAX, ScheduleError,
     ScheduledCall, ScheduledCalls, Sent, ShardTime, StateEntry, SubmitOperation, Touched,
 };
 pub use seats::{BudgetsInfo, Change, OwnApproval, Seat, SeatCandidate, Seats};
@@ -86,7 +91,9 @@ pub enum WaitFor {
 }
 
 /// Whether an account sent or received a payment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Direction {
     /// The account is the payer.
@@ -96,30 +103,36 @@ pub enum Direction {
 }
 
 /// What to subscribe to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Topic {
     /// Each decided epoch cut of one shard, in order. With `from`, starts with earlier ones.
     Epochs,
-    /// Each stage of one payment in order, including those already reached. Needs `id`. Ends (`finished`) at
-    /// `credited`, `rejected`, `void` and `expired`.
+    /// Each stage of one payment in order, including those already reached. Needs `id`. Ends
+    /// (`finished`) at `credited`, `rejected`, `void` and `expired`.
     Transaction,
     /// Each change of one account. Needs `address`. The account need not exist yet.
     Account,
-    /// Payments of the node's shard that reach one of `stages` at this node, many per event. `credited` reports
-    /// payments from other shards to accounts of this one; `expired` and `rejected` those that this node had
-    /// accepted.
+    /// Payments of the node's shard that reach one of `stages` at this node, many per event.
+    /// `credited` reports payments from other shards to accounts of this one; `expired` and
+    /// `rejected` those that this node had accepted.
     Stages,
-    /// Each operation on one shared object that has run, in order and without omissions. Needs `address`. With `from`, starts with earlier ones.
-    /// Ends (`finished`) if operations from there on were deleted.
+    /// Each operation on one shared object that has run, in order and without omissions. Needs
+    /// `address`. With `from`, starts with earlier ones. Ends (`finished`) if operations from there
+    /// on were deleted.
     Object,
-    /// The answer of a method of a shared object that only reads: at once, and whenever it changes. Needs `address`, `method` and `arguments`.
-    /// Answers in between may be left out, the newest never is.
+    /// The answer of a method of a shared object that only reads: at once, and whenever it changes.
+    /// Needs `address`, `method` and `arguments`. Answers in between may be left out, the newest
+    /// never is.
     Answer,
 }
 
 /// Whether the node is ready to serve clients.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Readiness {
     /// It accepts payments and queries.
@@ -128,9 +141,11 @@ pub enum Readiness {
     CatchingUp,
     /// Too few replicas of its shard answer.
     NoQuorum,
-    /// The shard has stopped making cuts, because its replicas reported two payments for the same slot.
+    /// The shard has stopped making cuts, because its replicas reported two payments for the same
+    /// slot.
     Forked,
-    /// It runs, but is degraded or about to fail because of a full disk, a wrong clock, or a shard that makes no progress.
+    /// It runs, but is degraded or about to fail because of a full disk, a wrong clock, or a shard
+    /// that makes no progress.
     Impaired,
     /// The store has failed, or the state root is wrong. The replica does not sign.
     Stopped,
@@ -140,8 +155,15 @@ pub enum Readiness {
 
 impl Readiness {
     /// All values, in order.
-    pub const ALL: &[Self] =
-        &[Self::Ready, Self::CatchingUp, Self::NoQuorum, Self::Forked, Self::Impaired, Self::Stopped, Self::Stopping];
+    pub const ALL: &[Self] = &[
+        Self::Ready,
+        Self::CatchingUp,
+        Self::NoQuorum,
+        Self::Forked,
+        Self::Impaired,
+        Self::Stopped,
+        Self::Stopping,
+    ];
 }
 
 macro_rules! display_as_in_json {
@@ -163,7 +185,8 @@ macro_rules! display_as_in_json {
 }
 display_as_in_json!(Direction, Origin, Readiness, Stage, Topic, WaitFor);
 
-// ---- payments -------------------------------------------------------------------------------------------------------
+// ----
+// payments -------------------------------------------------------------------------------------------------------
 
 /// Default of `timeout_ms`, milliseconds.
 pub const TIMEOUT_MS_DEFAULT: u32 = 5_000;
@@ -183,8 +206,8 @@ pub struct SubmitTransaction {
     /// The stage to wait for. Default `final`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub wait: Option<WaitFor>,
-    /// How long to wait, in milliseconds, at most 60000. Default 5000. After that, the error is `timeout` with the
-    /// stage reached; the payment continues.
+    /// How long to wait, in milliseconds, at most 60000. Default 5000. After that, the error is
+    /// `timeout` with the stage reached; the payment continues.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_ms: Option<u32>,
 }
@@ -198,12 +221,13 @@ pub struct Submitted {
     pub stage: Stage,
     /// Home shard of the payer.
     pub shard: ShardWord,
-    /// Epoch of the cut that has the payment or, before that cut, of the latest cut that can have it, as in the
-    /// receipt. From `final` on, if the call waits for that.
+    /// Epoch of the cut that has the payment or, before that cut, of the latest cut that can have
+    /// it, as in the receipt. From `final` on, if the call waits for that.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
-    /// The canonical receipt. From `final` on, if the call waits for that. `smt_getReceipt` returns it too. Once the
-    /// hand-overs in the receipts of one call exceed 2 MiB, further receipts are left out.
+    /// The canonical receipt. From `final` on, if the call waits for that. `smt_getReceipt` returns
+    /// it too. Once the hand-overs in the receipts of one call exceed 2 MiB, further receipts are
+    /// left out.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub receipt: Option<HexBytes>,
 }
@@ -248,8 +272,12 @@ impl SubmitOutcome {
     /// # Errors
     /// Why the payment has not reached the wanted stage.
     pub fn into_result(self) -> Result<Submitted, RpcError> {
-        let neither =
-            || RpcError::new(crate::error::ErrorKind::Internal, "an outcome with neither a result nor an error");
+        let neither = || {
+            RpcError::new(
+                crate::error::ErrorKind::Internal,
+                "an outcome with neither a result nor an error",
+            )
+        };
         self.result.ok_or_else(|| self.error.unwrap_or_else(neither))
     }
 }
@@ -341,8 +369,8 @@ pub struct Transaction {
     /// The last known batch with it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub batch: Option<BatchPosition>,
-    /// Epoch of the cut that has the payment or, before that cut and from `final` on, of the latest cut that can
-    /// have it.
+    /// Epoch of the cut that has the payment or, before that cut and from `final` on, of the latest
+    /// cut that can have it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
     /// Epoch of the cut of the payee's shard that credited it.
@@ -357,7 +385,8 @@ pub struct ReceiptReply {
     pub receipt: HexBytes,
 }
 
-// ---- accounts -------------------------------------------------------------------------------------------------------
+// ----
+// accounts -------------------------------------------------------------------------------------------------------
 
 /// A request about one account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -420,8 +449,8 @@ pub struct AccountHistory {
     /// The `next` of the previous page; absent for the newest page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub before: Option<String>,
-    /// Asks for the entries after this one, oldest first: a `cursor`, or the `next` of such a page. The empty string stands for the
-    /// oldest entry that the node has. Excludes `before`.
+    /// Asks for the entries after this one, oldest first: a `cursor`, or the `next` of such a page.
+    /// The empty string stands for the oldest entry that the node has. Excludes `before`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
     /// Number of entries, 1 to 100. Default 100.
@@ -449,31 +478,33 @@ pub struct HistoryEntry {
     pub stage: Stage,
     /// The memo, which may be a [call](formats.md#payment).
     pub memo: HexBytes,
-    /// True if it is an object's reply that brings money back. It has the seq of the payment that it answers, and no memo.
+    /// True if it is an object's reply that brings money back. It has the seq of the payment that
+    /// it answers, and no memo.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub returned: Option<bool>,
     /// Why the object has refused that payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<Refusal>,
-    /// True if it is no payment, but the sum of the fees that a fee account has collected in `epoch`. The counterparty is then the account
-    /// itself.
+    /// True if it is no payment, but the sum of the fees that a fee account has collected in
+    /// `epoch`. The counterparty is then the account itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub collected: Option<bool>,
     /// Epoch of the account's shard that has the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
-    /// The entry's position, for `before` and `after`. It is the same at every node, and later entries have greater ones, compared as
-    /// strings.
+    /// The entry's position, for `before` and `after`. It is the same at every node, and later
+    /// entries have greater ones, compared as strings.
     pub cursor: String,
 }
 
 /// Reply of `smt_getAccountHistory`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct History {
-    /// Newest first; with `after`, oldest first. Within an epoch, the order is the same on all nodes, but is not that of time.
+    /// Newest first; with `after`, oldest first. Within an epoch, the order is the same on all
+    /// nodes, but is not that of time.
     pub entries: Vec<HistoryEntry>,
-    /// Cursor of the next page with older payments; absent at the end. With `after` it is always present, and is the `after` of the
-    /// next request.
+    /// Cursor of the next page with older payments; absent at the end. With `after` it is always
+    /// present, and is the `after` of the next request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
     /// The node has no payments from before this epoch; absent if it has all.
@@ -481,7 +512,8 @@ pub struct History {
     pub first_epoch: Option<Decimal<u64>>,
 }
 
-// ---- snapshots, proofs, cuts ----------------------------------------------------------------------------------------
+// ---- snapshots, proofs,
+// cuts ----------------------------------------------------------------------------------------
 
 /// A replica's signatures of a header. Both must be valid.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -494,7 +526,8 @@ pub struct HeaderSignature {
     pub jub: HexBytes,
 }
 
-/// Reply of `smt_getProof` and `smt_getObjectProof`: the account or the value, proven with a certified header.
+/// Reply of `smt_getProof` and `smt_getObjectProof`: the account or the value, proven with a
+/// certified header.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Proof {
     /// Address of the account or object.
@@ -507,10 +540,12 @@ pub struct Proof {
     pub header: HexBytes,
     /// A quorum of signatures; empty at epoch 0, which the genesis defines.
     pub signatures: Vec<HeaderSignature>,
-    /// The canonical trie path from the header's state root to the account or value, or to its absence.
+    /// The canonical trie path from the header's state root to the account or value, or to its
+    /// absence.
     pub proof: HexBytes,
-    /// The newest global proof with the path from the proven root, some KB: a file for `smt-node light
-    /// verify`. Absent if there is no proof yet, or if this node no longer has the state of the proven cut.
+    /// The newest global proof with the path from the proven root, some KB: a file for
+    /// `smt-node light verify`. Absent if there is no proof yet, or if this node no longer has the
+    /// state of the proven cut.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub light: Option<HexBytes>,
 }
@@ -539,7 +574,8 @@ pub struct SnapshotQuery {
     /// The epoch; absent for the newest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
-    /// A round of the hierarchy, for the newest header stamped before it ended. Ignored if `epoch` is given.
+    /// A round of the hierarchy, for the newest header stamped before it ended. Ignored if `epoch`
+    /// is given.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub round: Option<Decimal<u64>>,
 }
@@ -580,7 +616,8 @@ pub struct GlobalCutQuery {
     /// One of the last 64 rounds; absent for the newest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub round: Option<Decimal<u64>>,
-    /// A triangle of shards: the beginning of their words, like `0.2`. Absent for the whole network.
+    /// A triangle of shards: the beginning of their words, like `0.2`. Absent for the whole
+    /// network.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub triangle: Option<ShardWord>,
 }
@@ -600,11 +637,14 @@ pub struct Part {
     pub supply: Decimal<u128>,
     /// Money sent between its shards but not credited yet, in base units.
     pub in_flight: Decimal<u128>,
-    /// Money credited between its shards that the cut does not record as sent, because the payer's shard is silent, in base units.
+    /// Money credited between its shards that the cut does not record as sent, because the payer's
+    /// shard is silent, in base units.
     pub early: Decimal<u128>,
-    /// Number of its parts that may have newer headers of that round: silent shards and triangles, and shards whose time is ahead.
+    /// Number of its parts that may have newer headers of that round: silent shards and triangles,
+    /// and shards whose time is ahead.
     pub open: u32,
-    /// The newest stamp in it, microseconds since 1970. It is after the cut's `end_us` if a shard's time is ahead.
+    /// The newest stamp in it, microseconds since 1970. It is after the cut's `end_us` if a shard's
+    /// time is ahead.
     pub time_us: Decimal<u64>,
     /// The canonical record.
     pub record: HexBytes,
@@ -621,20 +661,23 @@ pub struct GlobalCut {
     pub root: Hex32,
     /// Smallest shard epoch in the cut.
     pub epoch: Decimal<u64>,
-    /// Sum of all balances in base units. For the whole network, `supply` + `in_flight` - `early` is the genesis supply.
+    /// Sum of all balances in base units. For the whole network, `supply` + `in_flight` - `early`
+    /// is the genesis supply.
     pub supply: Decimal<u128>,
     /// Money sent but not credited yet, in base units.
     pub in_flight: Decimal<u128>,
-    /// Money credited that the cut does not record as sent, because the payer's shard is silent, in base units.
+    /// Money credited that the cut does not record as sent, because the payer's shard is silent, in
+    /// base units.
     pub early: Decimal<u128>,
-    /// Number of parts that may have newer headers: silent shards and triangles, and shards whose time is ahead. If it is 0, all replicas
-    /// have the same root.
+    /// Number of parts that may have newer headers: silent shards and triangles, and shards whose
+    /// time is ahead. If it is 0, all replicas have the same root.
     pub open: u32,
     /// The three triangles or shards that it is made of; none in a network of one shard.
     pub parts: Vec<Part>,
 }
 
-// ---- the network and the node ---------------------------------------------------------------------------------------
+// ---- the network and the
+// node ---------------------------------------------------------------------------------------
 
 /// Evidence that a replica has signed what no honest replica signs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -705,7 +748,8 @@ pub struct FaucetInfo {
     pub address: AddressText,
     /// Default of `amount`, in base units.
     pub amount_default: Decimal<u64>,
-    /// Largest `amount`, in base units. On a test network, also the most that a client gets in a day.
+    /// Largest `amount`, in base units. On a test network, also the most that a client gets in a
+    /// day.
     pub amount_max: Decimal<u64>,
 }
 
@@ -726,7 +770,8 @@ pub struct NodeInfo {
     pub network: u32,
     /// What the network's keys and money are worth.
     pub kind: NetworkKind,
-    /// Whether it is a [closed network](../concepts/privacy.md), which shows an object's state and log only to its owner.
+    /// Whether it is a [closed network](../concepts/privacy.md), which shows an object's state and
+    /// log only to its owner.
     pub closed: bool,
     /// Prefix of addresses: `smtdev`, `smttest` or `smt`, by the kind of network.
     pub address_prefix: String,
@@ -756,7 +801,8 @@ pub struct NodeInfo {
     pub readiness: Readiness,
     /// Why it is not ready; empty when it is.
     pub readiness_reasons: Vec<String>,
-    /// The time of this node's shard, microseconds since 1970. For an operation's expiry use `smt_getTime`, because shards can differ.
+    /// The time of this node's shard, microseconds since 1970. For an operation's expiry use
+    /// `smt_getTime`, because shards can differ.
     pub time_us: Decimal<u64>,
     /// Milliseconds since the start of the process.
     pub uptime_ms: Decimal<u64>,
@@ -779,7 +825,8 @@ pub struct NodeInfo {
     pub faucet_url: Option<String>,
     /// Address of the built-in table of this shard: strings that anyone may change.
     pub object: AddressText,
-    /// Address of the built-in registry of this shard, where programs are published and objects created.
+    /// Address of the built-in registry of this shard, where programs are published and objects
+    /// created.
     pub registry: AddressText,
 }
 
@@ -815,10 +862,12 @@ pub struct GenesisShard {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GenesisQuery {
-    /// The triangle of up to 27 shards whose committees are wanted; absent for the largest such triangle that this node is in.
+    /// The triangle of up to 27 shards whose committees are wanted; absent for the largest such
+    /// triangle that this node is in.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub triangle: Option<ShardWord>,
-    /// Asks for the part of the genesis file that begins at this byte, instead of the committees and the whole file.
+    /// Asks for the part of the genesis file that begins at this byte, instead of the committees
+    /// and the whole file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub offset: Option<u32>,
 }
@@ -836,14 +885,16 @@ pub struct GenesisReply {
     pub level: u8,
     /// Total supply in base units.
     pub supply: Decimal<u128>,
-    /// The name and decimals of money, such as `GOLD:6`, if the genesis file has them. Amounts in this API are always base units.
+    /// The name and decimals of money, such as `GOLD:6`, if the genesis file has them. Amounts in
+    /// this API are always base units.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,
     /// The committees of `triangle`, in shard order. The file has all.
     pub shards: Vec<GenesisShard>,
     /// Digest of the genesis file, domain `GenesisFile`.
     pub file_digest: Hex32,
-    /// Root of the headers of epoch 0. With it, a client can recompute the genesis hash from the file.
+    /// Root of the headers of epoch 0. With it, a client can recompute the genesis hash from the
+    /// file.
     pub root: Hex32,
     /// The canonical genesis file, if it has at most 1 MiB.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -857,12 +908,13 @@ pub struct GenesisReply {
     /// The key for proofs of the state, if the genesis file has one: 296 bytes, compressed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verifying_key: Option<HexBytes>,
-    /// Hash of the verifying key, or of the built-in key of a development network. The genesis hash covers it.
-    /// Absent if there is no key, which counts as 0 in the genesis hash.
+    /// Hash of the verifying key, or of the built-in key of a development network. The genesis hash
+    /// covers it. Absent if there is no key, which counts as 0 in the genesis hash.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verifying_key_hash: Option<Hex32>,
-    /// Whom a reader of proofs trusts beside the committees, because they could forge proofs: `everybody` for a built-in key, the
-    /// `coordinator` of a test network, or all participants of a `ceremony` together. Absent if there is no key.
+    /// Whom a reader of proofs trusts beside the committees, because they could forge proofs:
+    /// `everybody` for a built-in key, the `coordinator` of a test network, or all participants of
+    /// a `ceremony` together. Absent if there is no key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trust: Option<String>,
 }
@@ -872,7 +924,8 @@ pub struct GenesisReply {
 #[serde(deny_unknown_fields)]
 pub struct Empty {}
 
-// ---- subscriptions --------------------------------------------------------------------------------------------------
+// ----
+// subscriptions --------------------------------------------------------------------------------------------------
 
 /// Request of `smt_subscribe`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -889,12 +942,14 @@ pub struct Subscribe {
     /// The shard, for topic `epochs`; absent for the node's own.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shard: Option<ShardWord>,
-    /// The first epoch wanted, for topic `epochs`. Sends the headers from this epoch on, then new ones, without
-    /// omissions. So a client that has lost its connection can continue after its last epoch. If the node lacks
-    /// headers, it sends a `GapEvent`. For topic `object`, the first ordinal wanted.
+    /// The first epoch wanted, for topic `epochs`. Sends the headers from this epoch on, then new
+    /// ones, without omissions. So a client that has lost its connection can continue after its
+    /// last epoch. If the node lacks headers, it sends a `GapEvent`. For topic `object`, the first
+    /// ordinal wanted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<Decimal<u64>>,
-    /// The stages, for topic `stages`: one or more of `certified`, `final`, `snapshotted`, `credited`, `expired`, `rejected`, `void`.
+    /// The stages, for topic `stages`: one or more of `certified`, `final`, `snapshotted`,
+    /// `credited`, `expired`, `rejected`, `void`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stages: Option<Vec<Stage>>,
     /// Id of the method, for topic `answer`.
@@ -903,7 +958,8 @@ pub struct Subscribe {
     /// Its arguments, a CBOR array, for topic `answer`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub arguments: Option<HexBytes>,
-    /// For topic `answer`: whether answers come as [patches in binary messages](rpc-methods.md#patches). Default `false`: whole, in JSON.
+    /// For topic `answer`: whether answers come as [patches in binary
+    /// messages](rpc-methods.md#patches). Default `false`: whole, in JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub patches: Option<bool>,
 }
@@ -1010,7 +1066,9 @@ impl Event {
         match self {
             Event::Stages(text) => text.bytes(),
             // Hex doubles their length.
-            Event::Operation(operation) => operation.bytes().saturating_mul(2).saturating_add(1_024),
+            Event::Operation(operation) => {
+                operation.bytes().saturating_mul(2).saturating_add(1_024)
+            }
             _ => 256,
         }
     }
@@ -1038,12 +1096,13 @@ pub struct Notification {
     /// The event.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub event: Option<Event>,
-    /// Why the server has ended the subscription: `slow_reader` (events were dropped: subscribe again and read the
-    /// state again), `behind` (this node has no recent state of the shard: subscribe at another one), `finished` (no
-    /// more events can come) or `stopping`.
+    /// Why the server has ended the subscription: `slow_reader` (events were dropped: subscribe
+    /// again and read the state again), `behind` (this node has no recent state of the shard:
+    /// subscribe at another one), `finished` (no more events can come) or `stopping`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub closed: Option<String>,
-    /// For topic `answer`: `true` if the next notification belongs to [the same change](rpc-methods.md#answers-that-change-together).
+    /// For topic `answer`: `true` if the next notification belongs to [the same
+    /// change](rpc-methods.md#answers-that-change-together).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub more: Option<bool>,
 }
@@ -1064,7 +1123,10 @@ mod tests {
 
     #[test]
     fn all_lists_every_readiness_with_its_json_value() {
-        assert_eq!(Readiness::ALL.iter().map(|state| state.word()).collect::<Vec<_>>(), names::<Readiness>());
+        assert_eq!(
+            Readiness::ALL.iter().map(|state| state.word()).collect::<Vec<_>>(),
+            names::<Readiness>()
+        );
         assert!(Readiness::ALL.iter().all(|state| serde_json::json!(state) == state.word()));
     }
 }

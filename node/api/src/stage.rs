@@ -5,15 +5,17 @@ use serde::{Deserialize, Serialize};
 use smt_consensus::Reject;
 use std::time::Duration;
 
-/// A payment's progress. On the payer's side: `received` → `certified` → `final` → `snapshotted` → `proven`. On the
-/// payee's side: `incoming` → `credited`. `rejected`, `void` and `expired` end it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+/// A payment's progress. On the payer's side: `received` → `certified` → `final` → `snapshotted` →
+/// `proven`. On the payee's side: `incoming` → `credited`. `rejected`, `void` and `expired` end it.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {
     /// A replica has it in memory.
     Received,
-    /// A quorum has voted for it. It will be applied unless the payer has signed a second payment with the same
-    /// seq.
+    /// A quorum has voted for it. It will be applied unless the payer has signed a second payment
+    /// with the same seq.
     Certified,
     /// A quorum of replicas has applied it durably. It is paid, irrevocably.
     Final,
@@ -27,17 +29,24 @@ pub enum Stage {
     Credited,
     /// Refused permanently. It was never certified.
     Rejected,
-    /// A cut has voided its slot, because the payer has signed two payments with that seq. It will never be
-    /// applied.
+    /// A cut has voided its slot, because the payer has signed two payments with that seq. It will
+    /// never be applied.
     Void,
-    /// This node has stopped retrying. The payment may still succeed, so resubmit the same bytes and never sign another payment
-    /// with that seq. The node remembers this for ten minutes.
+    /// This node has stopped retrying. The payment may still succeed, so resubmit the same bytes
+    /// and never sign another payment with that seq. The node remembers this for ten minutes.
     Expired,
 }
 
 /// Stages reported by topic `stages`.
-pub const STAGES_FOLLOWED: [Stage; 7] =
-    [Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited, Stage::Expired, Stage::Rejected, Stage::Void];
+pub const STAGES_FOLLOWED: [Stage; 7] = [
+    Stage::Certified,
+    Stage::Final,
+    Stage::Snapshotted,
+    Stage::Credited,
+    Stage::Expired,
+    Stage::Rejected,
+    Stage::Void,
+];
 
 /// How long the outcome of abandoned payments is remembered.
 pub const GIVEN_UP_KEPT: Duration = Duration::from_secs(600);

@@ -1,6 +1,7 @@
 //! The queue between the source of a subscription's events and its connection.
 //!
-//! Events wait in order. Of a getter's answers only the newest waits, and all its watchers share it.
+//! Events wait in order. Of a getter's answers only the newest waits, and all its watchers share
+//! it.
 
 use crate::error::RpcError;
 use crate::memory::{Charge, Share};
@@ -37,7 +38,8 @@ impl Version {
     }
 }
 
-/// What the subscriptions of one connection share. The connection takes no answers while somebody else holds its lock.
+/// What the subscriptions of one connection share. The connection takes no answers while somebody
+/// else holds its lock.
 #[derive(Clone, Debug, Default)]
 pub struct Outlet(Arc<Mutex<()>>);
 
@@ -48,7 +50,8 @@ impl Outlet {
         Arc::as_ptr(&self.0).addr()
     }
 
-    /// The answers that are sent under one lock reach the client as one change. Ending a subscription takes the lock too.
+    /// The answers that are sent under one lock reach the client as one change. Ending a
+    /// subscription takes the lock too.
     pub fn lock(&self) -> MutexGuard<'_, ()> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -65,8 +68,8 @@ pub enum Delivery {
     End(&'static str),
 }
 
-/// The sending end of a subscription. Its queue is bounded in events and bytes, and sending never blocks. A subscriber
-/// that falls behind is told so and loses the subscription.
+/// The sending end of a subscription. Its queue is bounded in events and bytes, and sending never
+/// blocks. A subscriber that falls behind is told so and loses the subscription.
 #[derive(Clone, Debug)]
 pub struct EventSink(Arc<Sender>);
 
@@ -102,7 +105,8 @@ impl Queue {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Changes the state and wakes the receiver, unless the subscription has ended. Returns whether it goes on.
+    /// Changes the state and wakes the receiver, unless the subscription has ended. Returns whether
+    /// it goes on.
     fn update(&self, change: impl FnOnce(&mut State)) -> bool {
         let mut state = self.lock();
         if state.end.is_some() {
@@ -151,8 +155,8 @@ impl EventSink {
         &self.0.queue.outlet
     }
 
-    /// Queues an event. Returns `false` if the subscription has ended (unsubscribed, disconnected or queue full): then
-    /// drop the sink.
+    /// Queues an event. Returns `false` if the subscription has ended (unsubscribed, disconnected
+    /// or queue full): then drop the sink.
     #[must_use]
     pub fn send(&self, event: Event) -> bool {
         let Some(charge) = self.hold(event.bytes()) else { return false };
@@ -162,10 +166,13 @@ impl EventSink {
         })
     }
 
-    /// The same, but waits for space in the queue: for events that can be read again and must not be lost. Use one task
-    /// per sink.
+    /// The same, but waits for space in the queue: for events that can be read again and must not
+    /// be lost. Use one task per sink.
     pub async fn send_in_turn(&self, event: Event) -> bool {
-        self.0.queue.until(|state| state.events.len() < self.0.queue.capacity || state.end.is_some()).await;
+        self.0
+            .queue
+            .until(|state| state.events.len() < self.0.queue.capacity || state.end.is_some())
+            .await;
         self.send(event)
     }
 
@@ -174,7 +181,8 @@ impl EventSink {
         self.0.queue.update(|state| state.answer = Some((ordinal, version)));
     }
 
-    /// Counts `bytes` that are kept for the subscription as memory of its connection. Ends the subscription if that has no more.
+    /// Counts `bytes` that are kept for the subscription as memory of its connection. Ends the
+    /// subscription if that has no more.
     #[must_use]
     pub fn hold(&self, bytes: usize) -> Option<Charge> {
         self.0.memory.take(bytes).inspect_err(|_| self.end("slow_reader")).ok()

@@ -63,7 +63,10 @@ fn add(counters: &[AtomicU64], index: Option<usize>) {
     }
 }
 
-fn read(names: impl Iterator<Item = &'static str>, counters: &[AtomicU64]) -> Vec<(&'static str, u64)> {
+fn read(
+    names: impl Iterator<Item = &'static str>,
+    counters: &[AtomicU64],
+) -> Vec<(&'static str, u64)> {
     let counts = names.zip(counters).map(|(name, counter)| (name, counter.load(Ordering::Relaxed)));
     counts.filter(|(_, count)| *count > 0).collect()
 }

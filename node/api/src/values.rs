@@ -1,8 +1,10 @@
 //! Between the byte form of data, CBOR, and JSON, by the types of a description.
 //!
-//! Each value has one byte form: shortest heads, no tags, definite lengths, floats in 8 bytes, a record as the array of its fields. In JSON, wide
-//! integers are decimal strings, bytes are hex and addresses are bech32m, as everywhere in the node's interface. JSON has no numbers for
-//! `Infinity`, `-Infinity` and `NaN`, so they are strings. Errors repeat no value that may be a secret in the wrong place.
+//! Each value has one byte form: shortest heads, no tags, definite lengths, floats in 8 bytes, a
+//! record as the array of its fields. In JSON, wide integers are decimal strings, bytes are hex and
+//! addresses are bech32m, as everywhere in the node's interface. JSON has no numbers for
+//! `Infinity`, `-Infinity` and `NaN`, so they are strings. Errors repeat no value that may be a
+//! secret in the wrong place.
 
 use ciborium::Value as Cbor;
 use serde_json::value::RawValue;
@@ -24,11 +26,13 @@ const ARRAY: u8 = 4;
 /// Most characters of a value in a log or an error.
 const SHOWN_CHARS_MAX: usize = 200;
 
-/// Arguments as the command line has them, one for each of the method's. Texts, addresses, bytes and words are taken as they are, the rest is JSON.
-/// Options at the end may be left out.
+/// Arguments as the command line has them, one for each of the method's. Texts, addresses, bytes
+/// and words are taken as they are, the rest is JSON. Options at the end may be left out.
 pub fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<Vec<u8>, String> {
     let missing = method.arguments.get(given.len()..);
-    if !missing.is_some_and(|missing| missing.iter().all(|named| matches!(named.of, Type::Option { .. }))) {
+    if !missing
+        .is_some_and(|missing| missing.iter().all(|named| matches!(named.of, Type::Option { .. })))
+    {
         let wanted: Vec<String> =
             method.arguments.iter().map(|named| format!("{}: {}", named.name, named.of)).collect();
         let wanted = match wanted.as_slice() {
@@ -43,14 +47,17 @@ pub fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<Vec<u8>,
     let given = given.iter().map(String::as_str).chain(std::iter::repeat("null"));
     for (named, text) in method.arguments.iter().zip(given) {
         let value = parse(&named.of, text).map_err(|error| format!("{}: {error}", named.name))?;
-        write(&named.of, &value, hrp, &mut bytes).map_err(|error| format!("{}: {error}", named.name))?;
+        write(&named.of, &value, hrp, &mut bytes)
+            .map_err(|error| format!("{}: {error}", named.name))?;
     }
     Ok(bytes)
 }
 
 fn parse(of: &Type, text: &str) -> Result<Value, String> {
     match of {
-        Type::Plain(Plain::String | Plain::Char | Plain::Address | Plain::F32 | Plain::F64) => Ok(text.into()),
+        Type::Plain(Plain::String | Plain::Char | Plain::Address | Plain::F32 | Plain::F64) => {
+            Ok(text.into())
+        }
         Type::Plain(Plain::Bytes) | Type::Bytes { .. } | Type::Choice { .. }
             if !text.trim_start().starts_with(['[', '{', '"']) =>
         {
@@ -58,8 +65,12 @@ fn parse(of: &Type, text: &str) -> Result<Value, String> {
         }
         Type::Option { option } if text != "null" => parse(option, text),
         _ => exact_json(text).map_err(|_| {
-            let hint = if let Type::Record { fields, .. } = of { such_as(fields) } else { String::new() };
-            format!("expected {of}{hint}, but `{}` is not JSON", shortened(&one_line(unless_secret(text))))
+            let hint =
+                if let Type::Record { fields, .. } = of { such_as(fields) } else { String::new() };
+            format!(
+                "expected {of}{hint}, but `{}` is not JSON",
+                shortened(&one_line(unless_secret(text)))
+            )
         }),
     }
 }
@@ -77,21 +88,31 @@ fn such_as(fields: &[Named]) -> String {
 /// Cuts a long text, and adds its length.
 pub fn shortened(text: &str) -> String {
     let start: String = text.chars().take(SHOWN_CHARS_MAX).collect();
-    if start.len() == text.len() { start } else { format!("{start}… ({} characters)", text.chars().count()) }
+    if start.len() == text.len() {
+        start
+    } else {
+        format!("{start}… ({} characters)", text.chars().count())
+    }
 }
 
-/// JSON with floats that are rounded correctly. Those of `serde_json` can be wrong in the last digit. Integers beyond 64 bits become strings.
+/// JSON with floats that are rounded correctly. Those of `serde_json` can be wrong in the last
+/// digit. Integers beyond 64 bits become strings.
 fn exact_json(text: &str) -> serde_json::Result<Value> {
     match serde_json::from_str(text)? {
-        Value::Array(_) => {
-            serde_json::from_str::<Vec<&RawValue>>(text)?.into_iter().map(|item| exact_json(item.get())).collect()
-        }
+        Value::Array(_) => serde_json::from_str::<Vec<&RawValue>>(text)?
+            .into_iter()
+            .map(|item| exact_json(item.get()))
+            .collect(),
         Value::Object(_) => {
             let fields: BTreeMap<String, &RawValue> = serde_json::from_str(text)?;
             fields.into_iter().map(|(name, value)| Ok((name, exact_json(value.get())?))).collect()
         }
-        Value::Number(number) if number.is_f64() && !text.contains(['.', 'e', 'E']) => Ok(text.trim().into()),
-        Value::Number(number) if number.is_f64() => Ok(float(text.trim()).map_or(Value::Number(number), Value::from)),
+        Value::Number(number) if number.is_f64() && !text.contains(['.', 'e', 'E']) => {
+            Ok(text.trim().into())
+        }
+        Value::Number(number) if number.is_f64() => {
+            Ok(float(text.trim()).map_or(Value::Number(number), Value::from))
+        }
         other => Ok(other),
     }
 }
@@ -122,12 +143,19 @@ fn run(kind: u8, bytes: &[u8], to: &mut Vec<u8>) {
 /// Writes a JSON value in its byte form. Fails with what is wanted.
 fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
     let wrong = || match of {
-        Type::Plain(Plain::Address) => format!("this is no address of the network ({}1…)", hrp.as_str()),
-        Type::Plain(Plain::Bytes) => "bytes are hex digits, two for each, or a list of numbers".into(),
+        Type::Plain(Plain::Address) => {
+            format!("this is no address of the network ({}1…)", hrp.as_str())
+        }
+        Type::Plain(Plain::Bytes) => {
+            "bytes are hex digits, two for each, or a list of numbers".into()
+        }
         _ => format!("this is no {of}"),
     };
     let items = |count: Option<usize>| {
-        value.as_array().filter(|items| count.is_none_or(|count| count == items.len())).ok_or_else(wrong)
+        value
+            .as_array()
+            .filter(|items| count.is_none_or(|count| count == items.len()))
+            .ok_or_else(wrong)
     };
     match of {
         Type::Plain(of) => plain(*of, value, hrp, to).ok_or_else(wrong)?,
@@ -171,11 +199,16 @@ fn pair(key: &Type, value: &Type) -> Type {
 
 fn write_items(of: &Type, items: &[Value], hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
     head(ARRAY, items.len(), to);
-    let write = |(place, item)| write(of, item, hrp, to).map_err(|error| format!("[{place}] {error}"));
+    let write =
+        |(place, item)| write(of, item, hrp, to).map_err(|error| format!("[{place}] {error}"));
     items.iter().enumerate().try_for_each(write)
 }
 
-fn check_distinct<'a>(of: &Type, keys: impl Iterator<Item = &'a Value>, hrp: Hrp) -> Result<(), String> {
+fn check_distinct<'a>(
+    of: &Type,
+    keys: impl Iterator<Item = &'a Value>,
+    hrp: Hrp,
+) -> Result<(), String> {
     let mut seen = BTreeSet::new();
     for (place, key) in keys.enumerate() {
         let mut bytes = Vec::new();
@@ -188,24 +221,38 @@ fn check_distinct<'a>(of: &Type, keys: impl Iterator<Item = &'a Value>, hrp: Hrp
 }
 
 /// `whole` is the name of the record or variant.
-fn write_fields(whole: &str, fields: &[Named], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
+fn write_fields(
+    whole: &str,
+    fields: &[Named],
+    value: &Value,
+    hrp: Hrp,
+    to: &mut Vec<u8>,
+) -> Result<(), String> {
     let given = value.as_object().ok_or_else(|| format!("expected {whole}{}", such_as(fields)))?;
     if let Some(name) = given.keys().find(|name| fields.iter().all(|field| field.name != **name)) {
         return Err(format!("{whole} has no field {}", unless_secret(name)));
     }
     fields.iter().try_for_each(|Named { name, of }| {
-        write(of, given.get(name).unwrap_or(&Value::Null), hrp, to).map_err(|error| match given.contains_key(name) {
-            true => format!("{name}: {error}"),
-            false => format!("{name} is missing; it is a {of}"),
+        write(of, given.get(name).unwrap_or(&Value::Null), hrp, to).map_err(|error| {
+            match given.contains_key(name) {
+                true => format!("{name}: {error}"),
+                false => format!("{name} is missing; it is a {of}"),
+            }
         })
     })
 }
 
 /// A variant is its name, or `{"Name": fields}`, as in serde.
 fn write_variant(cases: &[Case], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
-    let entry = value.as_object().filter(|entries| entries.len() == 1).and_then(|entries| entries.iter().next());
-    let (name, given) = entry.map_or((value.as_str(), None), |(name, given)| (Some(name), Some(given)));
-    let Some((place, case)) = cases.iter().enumerate().find(|(_, case)| Some(case.name.as_str()) == name) else {
+    let entry = value
+        .as_object()
+        .filter(|entries| entries.len() == 1)
+        .and_then(|entries| entries.iter().next());
+    let (name, given) =
+        entry.map_or((value.as_str(), None), |(name, given)| (Some(name), Some(given)));
+    let Some((place, case)) =
+        cases.iter().enumerate().find(|(_, case)| Some(case.name.as_str()) == name)
+    else {
         let names: Vec<_> = cases.iter().map(|case| case.name.as_str()).collect();
         return Err(format!("this is none of {}", names.join(", ")));
     };
@@ -223,7 +270,8 @@ fn write_variant(cases: &[Case], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> R
         (count, Some(Value::Array(parts))) if parts.len() == count => parts,
         (count, _) => return Err(format!("{name} takes a list of {count} values")),
     };
-    let written = fields.iter().zip(parts).try_for_each(|(field, part)| write(&field.of, part, hrp, to));
+    let written =
+        fields.iter().zip(parts).try_for_each(|(field, part)| write(&field.of, part, hrp, to));
     written.map_err(|error| format!("{name}: {error}"))
 }
 
@@ -240,12 +288,14 @@ fn plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<()> {
         Plain::Unit => value.as_null().map(|()| to.push(0xf6)),
         Plain::Bool => value.as_bool().map(|is| to.push(if is { 0xf5 } else { 0xf4 })),
         Plain::String => value.as_str().map(|text| run(TEXT, text.as_bytes(), to)),
-        Plain::Char => {
-            value.as_str().filter(|text| text.chars().count() == 1).map(|text| run(TEXT, text.as_bytes(), to))
-        }
+        Plain::Char => value
+            .as_str()
+            .filter(|text| text.chars().count() == 1)
+            .map(|text| run(TEXT, text.as_bytes(), to)),
         Plain::Bytes => bytes(value).map(|bytes| run(BYTES, &bytes, to)),
         Plain::Address => {
-            let (_, address) = Address::parse(value.as_str()?).ok().filter(|(found, _)| *found == hrp)?;
+            let (_, address) =
+                Address::parse(value.as_str()?).ok().filter(|(found, _)| *found == hrp)?;
             run(BYTES, &address.0, to);
             Some(())
         }
@@ -263,7 +313,9 @@ fn whole(of: Plain, digits: &str, to: &mut Vec<u8>) -> Option<()> {
     let (least, most) = of.integers()?;
     let (kind, number, wide) = match digits.parse::<i128>() {
         // −1 − n is written as n.
-        Ok(number @ ..0) if number >= least => (NEGATIVE, u64::try_from(!number), number.to_be_bytes()),
+        Ok(number @ ..0) if number >= least => {
+            (NEGATIVE, u64::try_from(!number), number.to_be_bytes())
+        }
         _ => {
             let number = digits.parse::<u128>().ok().filter(|number| *number <= most)?;
             (UNSIGNED, u64::try_from(number), number.to_be_bytes())
@@ -282,7 +334,8 @@ fn single(number: f64) -> f32 {
 }
 
 /// The floats that JSON has no numbers for.
-const NOT_FINITE: [(&str, f64); 3] = [("Infinity", f64::INFINITY), ("-Infinity", f64::NEG_INFINITY), ("NaN", f64::NAN)];
+const NOT_FINITE: [(&str, f64); 3] =
+    [("Infinity", f64::INFINITY), ("-Infinity", f64::NEG_INFINITY), ("NaN", f64::NAN)];
 
 /// A float in digits or by its name. Digits that are too large for it are refused.
 fn float(text: &str) -> Option<f64> {
@@ -294,12 +347,18 @@ fn float(text: &str) -> Option<f64> {
 pub fn read(of: &Type, bytes: &[u8], hrp: Hrp) -> Value {
     let mut rest = bytes;
     let value: Option<Cbor> = ciborium::from_reader(&mut rest).ok().filter(|_| rest.is_empty());
-    value.and_then(|value| show(of, &value, hrp)).unwrap_or_else(|| json!({ "hex": hex::encode(bytes) }))
+    value
+        .and_then(|value| show(of, &value, hrp))
+        .unwrap_or_else(|| json!({ "hex": hex::encode(bytes) }))
 }
 
 /// Reads the arguments of a method, in their order.
 pub fn read_arguments(method: &Method, bytes: &[u8], hrp: Hrp) -> Value {
-    read(&Type::Tuple { tuple: method.arguments.iter().map(|named| named.of.clone()).collect() }, bytes, hrp)
+    read(
+        &Type::Tuple { tuple: method.arguments.iter().map(|named| named.of.clone()).collect() },
+        bytes,
+        hrp,
+    )
 }
 
 fn show(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
@@ -316,9 +375,12 @@ fn show(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
             let items = value.as_array().filter(|items| items.len() == tuple.len())?;
             tuple.iter().zip(items).map(|(part, item)| show(part, item, hrp)).collect()
         }
-        Type::Record { fields, .. } => Some(by_name(fields, show_fields(fields, value.as_array()?, hrp)?)),
+        Type::Record { fields, .. } => {
+            Some(by_name(fields, show_fields(fields, value.as_array()?, hrp)?))
+        }
         Type::Choice { cases, .. } => {
-            let (place, items) = value.as_array().and_then(|items| items.split_first()).unwrap_or((value, &[]));
+            let (place, items) =
+                value.as_array().and_then(|items| items.split_first()).unwrap_or((value, &[]));
             let case = cases.get(usize::try_from(place.as_integer()?).ok()?)?;
             let mut parts = show_fields(&case.fields, items, hrp)?;
             let fields = match parts.len() {
@@ -335,7 +397,12 @@ fn show(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
 /// Bytes from before a field was added have fewer items.
 fn show_fields(fields: &[Named], items: &[Cbor], hrp: Hrp) -> Option<Vec<Value>> {
     let missing = std::iter::repeat_n(Some(Value::Null), fields.len().checked_sub(items.len())?);
-    fields.iter().zip(items).map(|(field, item)| show(&field.of, item, hrp)).chain(missing).collect()
+    fields
+        .iter()
+        .zip(items)
+        .map(|(field, item)| show(&field.of, item, hrp))
+        .chain(missing)
+        .collect()
 }
 
 fn by_name(fields: &[Named], values: Vec<Value>) -> Value {
@@ -348,17 +415,26 @@ fn show_plain(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
         (Plain::Bool, Cbor::Bool(is)) => (*is).into(),
         (Plain::String | Plain::Char, Cbor::Text(text)) => text.as_str().into(),
         (Plain::Bytes, Cbor::Bytes(bytes)) => hex::encode(bytes).into(),
-        (Plain::Address, Cbor::Bytes(bytes)) => Address(bytes.as_slice().try_into().ok()?).to_bech32(hrp).into(),
+        (Plain::Address, Cbor::Bytes(bytes)) => {
+            Address(bytes.as_slice().try_into().ok()?).to_bech32(hrp).into()
+        }
         (Plain::F32 | Plain::F64, Cbor::Float(number)) => {
-            match NOT_FINITE.iter().find(|(_, other)| other == number || other.is_nan() && number.is_nan()) {
+            match NOT_FINITE
+                .iter()
+                .find(|(_, other)| other == number || other.is_nan() && number.is_nan())
+            {
                 Some((name, _)) => (*name).into(),
                 // With the digits of an `f32`: 0.1, not 0.10000000149011612.
                 None if of == Plain::F32 => float(&single(*number).to_string())?.into(),
                 None => (*number).into(),
             }
         }
-        (Plain::U128, Cbor::Bytes(bytes)) => u128::from_be_bytes(bytes.as_slice().try_into().ok()?).to_string().into(),
-        (Plain::I128, Cbor::Bytes(bytes)) => i128::from_be_bytes(bytes.as_slice().try_into().ok()?).to_string().into(),
+        (Plain::U128, Cbor::Bytes(bytes)) => {
+            u128::from_be_bytes(bytes.as_slice().try_into().ok()?).to_string().into()
+        }
+        (Plain::I128, Cbor::Bytes(bytes)) => {
+            i128::from_be_bytes(bytes.as_slice().try_into().ok()?).to_string().into()
+        }
         (Plain::U64 | Plain::I64 | Plain::U128 | Plain::I128, Cbor::Integer(number)) => {
             i128::from(*number).to_string().into()
         }
@@ -367,7 +443,8 @@ fn show_plain(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
     })
 }
 
-/// An answer for people, in one line: a text without quotes, and `done` if the method has no answer.
+/// An answer for people, in one line: a text without quotes, and `done` if the method has no
+/// answer.
 pub fn text(of: &Type, answer: &Value) -> String {
     match answer {
         Value::Null if *of == Type::Plain(Plain::Unit) => "done".into(),
@@ -420,15 +497,27 @@ mod tests {
             (STAGE, json!({"Moved": [1, -1]}), "83030120"),
             (r#""f64""#, json!(1.5), "fb3ff8000000000000"),
             (r#""f64""#, json!("-Infinity"), "fbfff0000000000000"),
-            (r#"{"list": "f64"}"#, json!(["NaN", "Infinity"]), "82fb7ff8000000000000fb7ff0000000000000"),
+            (
+                r#"{"list": "f64"}"#,
+                json!(["NaN", "Infinity"]),
+                "82fb7ff8000000000000fb7ff0000000000000",
+            ),
             (r#"{"option": "bool"}"#, json!(null), "f6"),
             (r#"{"list": {"tuple": ["u8", "string"]}}"#, json!([[1, "a"]]), "8182016161"),
             (r#"{"choice": "Mark", "cases": ["Nought", "Cross"]}"#, json!("Cross"), "01"),
-            (r#"{"record": "M", "fields": [{"name": "x", "type": {"option": "u8"}}]}"#, json!({"x": null}), "81f6"),
+            (
+                r#"{"record": "M", "fields": [{"name": "x", "type": {"option": "u8"}}]}"#,
+                json!({"x": null}),
+                "81f6",
+            ),
         ] {
             let mut written = Vec::new();
             write(&of(name), &value, Hrp::Dev, &mut written).unwrap();
-            assert_eq!((hex::encode(&written).as_str(), read(&of(name), &written, Hrp::Dev)), (bytes, value), "{name}");
+            assert_eq!(
+                (hex::encode(&written).as_str(), read(&of(name), &written, Hrp::Dev)),
+                (bytes, value),
+                "{name}"
+            );
         }
         let mut written = Vec::new();
         write(&of(r#""address""#), &json!(address), Hrp::Dev, &mut written).unwrap();
@@ -440,7 +529,11 @@ mod tests {
         for (name, text, bytes) in [
             (r#""bytes""#, "[1, 2]", "420102"),
             (r#"{"bytes": 1}"#, "10", "4110"),
-            (r#"{"list": "u128"}"#, "[18446744073709551617]", "815000000000000000010000000000000001"),
+            (
+                r#"{"list": "u128"}"#,
+                "[18446744073709551617]",
+                "815000000000000000010000000000000001",
+            ),
             (r#"{"map": "bool", "key": "u8"}"#, r#"{"1": true}"#, "818201f5"),
             (STAGE, "Waiting", "00"),
             (STAGE, r#"{"Done": [255]}"#, "820241ff"),

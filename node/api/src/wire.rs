@@ -34,7 +34,9 @@ impl<'de, T: FromStr> Deserialize<'de> for Decimal<T> {
         let canonical = plain && (text.len() == 1 || !text.starts_with('0'));
         match text.parse() {
             Ok(value) if canonical => Ok(Decimal(value)),
-            _ => Err(D::Error::custom(format_args!("{text:.40?} is no decimal string in the allowed range"))),
+            _ => Err(D::Error::custom(format_args!(
+                "{text:.40?} is no decimal string in the allowed range"
+            ))),
         }
     }
 }
@@ -83,7 +85,10 @@ impl<T, F: FnOnce(&str) -> Result<T, String>> Visitor<'_> for Text<F> {
 /// The interface has one form for bytes, without a prefix.
 fn refuse_0x(text: &str) -> Result<(), String> {
     if smt_base::text::without_0x(text).len() < text.len() {
-        return Err(format!("{BAD_ENCODING}{} characters are not hex: leave out the prefix 0x", text.len()));
+        return Err(format!(
+            "{BAD_ENCODING}{} characters are not hex: leave out the prefix 0x",
+            text.len()
+        ));
     }
     Ok(())
 }
@@ -94,7 +99,9 @@ impl<'de> Deserialize<'de> for HexBytes {
             // The library would skip a prefix.
             refuse_0x(text)?;
             let decoded = const_hex::decode(text).map(HexBytes);
-            decoded.map_err(|error| format!("{BAD_ENCODING}{} characters are not hex: {error}", text.len()))
+            decoded.map_err(|error| {
+                format!("{BAD_ENCODING}{} characters are not hex: {error}", text.len())
+            })
         }))
     }
 }
@@ -130,7 +137,10 @@ impl<'de> Deserialize<'de> for Hex32 {
             let mut bytes = [0u8; 32];
             let decoded = hex::decode_to_slice(text, &mut bytes).map(|()| Hex32(bytes));
             decoded.map_err(|_| {
-                format!("{BAD_ENCODING}expected 64 hex characters, got {} characters", text.chars().count())
+                format!(
+                    "{BAD_ENCODING}expected 64 hex characters, got {} characters",
+                    text.chars().count()
+                )
             })
         }))
     }
@@ -171,11 +181,12 @@ macro_rules! text {
 }
 
 text! {
-    /// An account address in bech32m. It is checked later with the network's prefix, so that a mistyped address and an
-    /// address of another network result in different errors.
+    /// An account address in bech32m. It is checked later with the network's prefix, so that a
+    /// mistyped address and an address of another network result in different errors.
     AddressText, "address (bech32m)", crate::example::address()
 }
 text! {
-    /// A shard: its trits joined by dots (`0.2`), or `root` for the only shard of a network without levels.
+    /// A shard: its trits joined by dots (`0.2`), or `root` for the only shard of a network without
+    /// levels.
     ShardWord, "shard word", "0"
 }

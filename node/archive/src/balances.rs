@@ -1,6 +1,8 @@
-//! The accounts of a shard at any archived epoch: they are replayed from the genesis or from a checkpoint, and verified against the header.
+//! The accounts of a shard at any archived epoch: they are replayed from the genesis or from a
+//! checkpoint, and verified against the header.
 //!
-//! A checkpoint file is the mark `smt accounts 1` with a line feed, one [`Frame`] with all accounts in ascending order, and a checksum.
+//! A checkpoint file is the mark `smt accounts 1` with a line feed, one [`Frame`] with all accounts
+//! in ascending order, and a checksum.
 
 use crate::body::Decided;
 use crate::error::{ArchiveError, Flaw};
@@ -63,11 +65,13 @@ pub fn postings(decided: &Decided, fee: Amount) -> Vec<Posting> {
         }
     };
     let signed = decided.body.payments.iter().map(|signed| &signed.payment);
-    let signed = signed.map(|payment| (payment.id(), payment.payer.address(), payment.payee, payment.amount, fee));
+    let signed = signed
+        .map(|payment| (payment.id(), payment.payer.address(), payment.payee, payment.amount, fee));
     let (fees, credits): (Vec<&Credit>, Vec<&Credit>) =
         decided.body.credits.iter().partition(|credit| credit.is_fees_of(shard));
-    let credits =
-        credits.into_iter().map(|credit| (credit.payment, credit.payer, credit.payee, credit.amount, credit.fee(fee)));
+    let credits = credits
+        .into_iter()
+        .map(|credit| (credit.payment, credit.payer, credit.payee, credit.amount, credit.fee(fee)));
     let mut charged = 0i128;
     for (id, payer, payee, Amount(amount), Amount(fee)) in signed.chain(credits) {
         post(payer, i128::from(amount).saturating_neg(), Reason::Paid, id);
@@ -76,8 +80,14 @@ pub fn postings(decided: &Decided, fee: Amount) -> Vec<Posting> {
         charged = charged.saturating_add(if shard.contains(&payer) { fee.into() } else { 0 });
     }
     for collected in fees {
-        // What the payments do not explain is the price of gas, which the registry has held since the gas was bought.
-        post(registry_of(shard), charged.saturating_sub(collected.amount.0.into()), Reason::Gas, collected.payment);
+        // What the payments do not explain is the price of gas, which the registry has held since
+        // the gas was bought.
+        post(
+            registry_of(shard),
+            charged.saturating_sub(collected.amount.0.into()),
+            Reason::Gas,
+            collected.payment,
+        );
         post(collected.payee, collected.amount.0.into(), Reason::Collected, collected.payment);
     }
     postings
@@ -95,12 +105,16 @@ impl Balances {
     ///
     /// # Errors
     /// [`Flaw::Accounts`] unless the cut commits to exactly these.
-    pub fn new(cut: Cut, accounts: impl IntoIterator<Item = (Address, Account)>) -> Result<Balances, Flaw> {
+    pub fn new(
+        cut: Cut,
+        accounts: impl IntoIterator<Item = (Address, Account)>,
+    ) -> Result<Balances, Flaw> {
         let balances = Balances { cut, accounts: accounts.into_iter().collect() };
         balances.trie().map(|_| balances)
     }
 
-    /// Replays the accounts up to `epoch`, from the newest checkpoint before it or else from the genesis.
+    /// Replays the accounts up to `epoch`, from the newest checkpoint before it or else from the
+    /// genesis.
     ///
     /// # Errors
     /// [`ArchiveError`], which is `Missing` if the archive has a gap since that checkpoint.
@@ -118,15 +132,17 @@ impl Balances {
         balances.trie().map(|_| balances).map_err(invalid)
     }
 
-    /// Reads and verifies the checkpoint of an epoch. That of epoch 0 is in the genesis, unless the network continues another one.
+    /// Reads and verifies the checkpoint of an epoch. That of epoch 0 is in the genesis, unless the
+    /// network continues another one.
     ///
     /// # Errors
     /// [`ArchiveError`].
     pub fn load(folder: &Folder, epoch: u64) -> Result<Balances, ArchiveError> {
         let (cut, path) = (folder.cut(epoch)?, folder.path(&checkpoint_name(epoch)));
         if epoch == 0 && folder.genesis().predecessor.is_some() && !path.exists() {
-            let text = "the archive lacks the accounts with which this network was restarted. Copy that file from the archive of a \
-                        founding replica, or begin at a later checkpoint";
+            let text = "the archive lacks the accounts with which this network was restarted. \
+                        Copy that file from the archive of a founding replica, or begin at a \
+                        later checkpoint";
             return Err(ArchiveError::file(&path)(io::Error::new(io::ErrorKind::NotFound, text)));
         }
         if epoch > 0 || folder.genesis().predecessor.is_some() {
@@ -134,7 +150,8 @@ impl Balances {
             return read.map_err(ArchiveError::file(&path));
         }
         let funded = folder.genesis().accounts_of(cut.header.shard);
-        let accounts = funded.map(|(address, balance)| (address, Account { balance, next_seq: Seq(0) }));
+        let accounts =
+            funded.map(|(address, balance)| (address, Account { balance, next_seq: Seq(0) }));
         Balances::new(cut, accounts).map_err(folder.invalid())
     }
 
@@ -143,7 +160,8 @@ impl Balances {
     /// # Errors
     /// As for [`Frame::read`], or the flaw of the accounts.
     pub fn read(source: &mut dyn Read, cut: Cut) -> io::Result<Balances> {
-        let accounts = Frame::read_file::<Vec<(Address, Account)>>(source, MARK, CHECKPOINT_BYTES_MAX)?;
+        let accounts =
+            Frame::read_file::<Vec<(Address, Account)>>(source, MARK, CHECKPOINT_BYTES_MAX)?;
         Ok(Balances::new(cut, accounts)?)
     }
 
@@ -159,7 +177,10 @@ impl Balances {
     ///
     /// # Errors
     /// [`ArchiveError::File`].
-    pub fn save_start(folder: &Folder, accounts: &[(Address, Account)]) -> Result<(), ArchiveError> {
+    pub fn save_start(
+        folder: &Folder,
+        accounts: &[(Address, Account)],
+    ) -> Result<(), ArchiveError> {
         let ascending: BTreeMap<_, _> = accounts.iter().copied().collect();
         folder.add_checkpoint(0, &Frame::pack(&ascending).to_file(MARK))
     }
@@ -176,22 +197,33 @@ impl Balances {
         &self.accounts
     }
 
-    /// Moves the accounts to the next cut. Only [`Balances::trie`] tells whether the result is what the shard has certified.
+    /// Moves the accounts to the next cut. Only [`Balances::trie`] tells whether the result is what
+    /// the shard has certified.
     pub(crate) fn apply(&mut self, decided: &Decided, fee: Amount) -> Result<(), Flaw> {
-        // An account may spend what it receives in the same cut, so only the sum of its postings has to fit.
+        // An account may spend what it receives in the same cut, so only the sum of its postings
+        // has to fit.
         let mut sums: BTreeMap<Address, i128> = BTreeMap::new();
         for Posting { account, amount, .. } in postings(decided, fee) {
-            sums.entry(account).and_modify(|sum| *sum = sum.saturating_add(amount)).or_insert(amount);
+            sums.entry(account)
+                .and_modify(|sum| *sum = sum.saturating_add(amount))
+                .or_insert(amount);
         }
         for (address, sum) in sums {
             let before = self.accounts.remove(&address).unwrap_or_default();
             let balance = u64::try_from(sum.saturating_add(before.balance.0.into()))
                 .map_err(|_| Flaw::Accounts(decided.cut.epoch()))?;
-            self.accounts
-                .extend(Account { balance: Amount(balance), ..before }.kept_at(&address).map(|kept| (address, kept)));
+            self.accounts.extend(
+                Account { balance: Amount(balance), ..before }
+                    .kept_at(&address)
+                    .map(|kept| (address, kept)),
+            );
         }
-        for slot in
-            decided.body.payments.iter().map(|signed| signed.payment.slot()).chain(decided.body.voids.iter().copied())
+        for slot in decided
+            .body
+            .payments
+            .iter()
+            .map(|signed| signed.payment.slot())
+            .chain(decided.body.voids.iter().copied())
         {
             let payer = self.accounts.entry(slot.payer).or_default();
             payer.next_seq = payer.next_seq.max(Seq(slot.seq.0.saturating_add(1)));
@@ -202,8 +234,10 @@ impl Balances {
 
     /// Builds the account trie, and verifies it against the cut. Cost: a hash for each account.
     pub(crate) fn trie(&self) -> Result<CutTrie, Flaw> {
-        let accounts = self.accounts.iter().map(|(address, account)| (*address, *account)).collect();
-        let built = CutAccounts { shard: self.cut.header.shard, parts: self.cut.parts, accounts }.build();
+        let accounts =
+            self.accounts.iter().map(|(address, account)| (*address, *account)).collect();
+        let built =
+            CutAccounts { shard: self.cut.header.shard, parts: self.cut.parts, accounts }.build();
         built.ok().filter(CutTrie::matches_parts).ok_or(Flaw::Accounts(self.cut.epoch()))
     }
 }

@@ -12,7 +12,8 @@ use smt_types::log::Entry;
 use smt_types::operation::MAX_ANSWER_BYTES;
 use smt_types::payment::MAX_PAYMENT_BYTES;
 
-/// The most bytes of the entries of one cut with their outcomes. The protocol's rule *uncut* stops the log at half of this.
+/// The most bytes of the entries of one cut with their outcomes. The protocol's rule *uncut* stops
+/// the log at half of this.
 const LOG_BYTES_MAX: usize = 256 << 20;
 
 /// Payers' signatures that are verified together.
@@ -45,9 +46,13 @@ impl<'a> Expected<'a> {
         Some(Expected { summary, log: head.cut(epoch.checked_sub(1)?)?.parts.log })
     }
 
-    /// The same for each epoch of the span that has a frame, in order. An epoch in which nothing has happened has none.
+    /// The same for each epoch of the span that has a frame, in order. An epoch in which nothing
+    /// has happened has none.
     pub fn all(head: &'a Head) -> impl Iterator<Item = Expected<'a>> {
-        head.span.epochs().filter_map(|epoch| Expected::of(head, epoch)).filter(|expected| expected.bytes_max() > 0)
+        head.span
+            .epochs()
+            .filter_map(|epoch| Expected::of(head, epoch))
+            .filter(|expected| expected.bytes_max() > 0)
     }
 
     /// The epoch.
@@ -56,14 +61,18 @@ impl<'a> Expected<'a> {
         self.summary.cut.epoch()
     }
 
-    /// The most bytes that the body can have before compression, or 0 if it is empty. This bounds what a liar can make a reader allocate.
+    /// The most bytes that the body can have before compression, or 0 if it is empty. This bounds
+    /// what a liar can make a reader allocate.
     #[must_use]
     pub fn bytes_max(&self) -> usize {
         let records = usize::try_from(self.summary.transactions.count).unwrap_or(usize::MAX);
         let entries = self.summary.cut.parts.log.position.saturating_sub(self.log.position);
-        let entry_bytes = usize::try_from(entries).unwrap_or(usize::MAX).saturating_mul(MAX_MESSAGE_BYTES);
-        let outcome_bytes = if entries > 0 { records.saturating_mul(2 * MAX_ANSWER_BYTES) } else { 0 };
-        // A credit is shorter than the longest payment. The extra bytes are for the lengths of the lists.
+        let entry_bytes =
+            usize::try_from(entries).unwrap_or(usize::MAX).saturating_mul(MAX_MESSAGE_BYTES);
+        let outcome_bytes =
+            if entries > 0 { records.saturating_mul(2 * MAX_ANSWER_BYTES) } else { 0 };
+        // A credit is shorter than the longest payment. The extra bytes are for the lengths of the
+        // lists.
         records
             .saturating_mul(MAX_PAYMENT_BYTES + 16)
             .saturating_add(entry_bytes.saturating_add(outcome_bytes).min(LOG_BYTES_MAX))
@@ -77,8 +86,9 @@ impl<'a> Expected<'a> {
         self.verify(frame.unpack(self.bytes_max()).map_err(|_| Flaw::Body(self.epoch()))?)
     }
 
-    /// Verifies that `body` is exactly what the cut has decided, in the one order that is allowed. Only the payers' signatures are left to
-    /// [`Decided::check_payers`], because no header commits to them.
+    /// Verifies that `body` is exactly what the cut has decided, in the one order that is allowed.
+    /// Only the payers' signatures are left to [`Decided::check_payers`], because no header commits
+    /// to them.
     ///
     /// Cost: a few hashes for each record.
     ///
@@ -86,20 +96,29 @@ impl<'a> Expected<'a> {
     /// [`Flaw::Body`].
     pub fn verify(&self, body: Body) -> Result<Decided, Flaw> {
         let Summary { cut, transactions: root } = self.summary;
-        let is_whole = is_ordered(&body) && log_after(self.log, &body.entries) == Some(cut.parts.log);
-        let transactions = body.transactions(cut.header.epoch).filter(|built| is_whole && built.root() == *root);
-        Ok(Decided { cut: cut.clone(), transactions: transactions.ok_or(Flaw::Body(self.epoch()))?, body })
+        let is_whole =
+            is_ordered(&body) && log_after(self.log, &body.entries) == Some(cut.parts.log);
+        let transactions =
+            body.transactions(cut.header.epoch).filter(|built| is_whole && built.root() == *root);
+        Ok(Decided {
+            cut: cut.clone(),
+            transactions: transactions.ok_or(Flaw::Body(self.epoch()))?,
+            body,
+        })
     }
 }
 
 impl Decided {
-    /// Verifies the signature of each payment. That takes several times as long as all other checks together.
+    /// Verifies the signature of each payment. That takes several times as long as all other checks
+    /// together.
     ///
     /// # Errors
     /// [`Flaw::Payer`].
     pub fn check_payers(&self, trust: &Trust) -> Result<(), Flaw> {
         let are_signed = self.body.payments.chunks(SIGNATURES_AT_ONCE).all(|payments| {
-            let items = payments.iter().map(|signed| (signed.payment.payer, signed.payment.id().0, signed.signature));
+            let items = payments
+                .iter()
+                .map(|signed| (signed.payment.payer, signed.payment.id().0, signed.signature));
             trust.checker.check_all(&items.collect::<Vec<_>>())
         });
         if are_signed { Ok(()) } else { Err(Flaw::Payer(self.cut.epoch())) }
@@ -111,18 +130,23 @@ fn is_ordered(body: &Body) -> bool {
     let slots: Vec<_> = body.payments.iter().map(|signed| signed.payment.slot()).collect();
     ascends(&slots, |slot| *slot)
         && ascends(&body.voids, |slot| *slot)
-        && body.credits.is_sorted_by(|one, next| smt_consensus::ports::history_order(one, next).is_le())
+        && body
+            .credits
+            .is_sorted_by(|one, next| smt_consensus::ports::history_order(one, next).is_le())
 }
 
-/// The end of the log after `entries`. Returns `None` unless they continue it from `end`, each with its own items and outcomes.
+/// The end of the log after `entries`. Returns `None` unless they continue it from `end`, each with
+/// its own items and outcomes.
 fn log_after(end: LogPoint, entries: &[RanEntry]) -> Option<LogPoint> {
     entries.iter().try_fold(end, |end, entry| {
         let RanEntry { header, items, outcomes } = entry;
-        let continues = Some(header.position) == end.position.checked_add(1) && header.before == end.entry;
-        let has_its_items =
-            !items.is_empty() && usize::from(header.count) == items.len() && header.root == Entry::root(items);
-        let has_its_outcomes =
-            ascends(outcomes, |ran| ran.ordinal) && outcomes.iter().all(|ran| entry.item_of(ran).is_some());
+        let continues =
+            Some(header.position) == end.position.checked_add(1) && header.before == end.entry;
+        let has_its_items = !items.is_empty()
+            && usize::from(header.count) == items.len()
+            && header.root == Entry::root(items);
+        let has_its_outcomes = ascends(outcomes, |ran| ran.ordinal)
+            && outcomes.iter().all(|ran| entry.item_of(ran).is_some());
         (continues && has_its_items && has_its_outcomes)
             .then(|| LogPoint { position: header.position, entry: header.digest() })
     })

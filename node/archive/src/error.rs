@@ -31,11 +31,15 @@ pub enum Flaw {
     /// Only a closed committee vouches for it, whose keys may have leaked.
     #[error("its committee has closed, and no header here continues its epoch {0}")]
     Unanchored(u64),
-    /// The header of this epoch does not continue the one before it, or does not commit to what comes with it.
+    /// The header of this epoch does not continue the one before it, or does not commit to what
+    /// comes with it.
     #[error("the header of epoch {0} does not fit the chain of headers")]
     Chain(u64),
     /// The header of this epoch is certified, but is not the one that the node has.
-    #[error("its epoch {0} differs from this node's. Is it left over from an earlier network with the same genesis?")]
+    #[error(
+        "its epoch {0} differs from this node's. Is it left over from an earlier network with the \
+         same genesis?"
+    )]
     OtherChain(u64),
     /// The body of this epoch is not the one that its header commits to.
     #[error("the payments or operations of epoch {0} are not those that the shard has certified")]
@@ -51,7 +55,8 @@ pub enum Flaw {
     Statement(&'static str),
 }
 
-/// Readers return a flaw inside an I/O error. [`ArchiveError::file`] and [`ArchiveError::fetch`] tell the two apart again.
+/// Readers return a flaw inside an I/O error. [`ArchiveError::file`] and [`ArchiveError::fetch`]
+/// tell the two apart again.
 impl From<Flaw> for io::Error {
     fn from(flaw: Flaw) -> io::Error {
         io::Error::new(io::ErrorKind::InvalidData, flaw)

@@ -1,7 +1,8 @@
 //! The folder with the files of one shard.
 //!
-//! An archive is a directory with `genesis.bin` and one such folder for each shard. A file gets its name only when it is complete, verified
-//! and synced. So a node, the commands and a web server can use a folder at the same time, without a lock.
+//! An archive is a directory with `genesis.bin` and one such folder for each shard. A file gets its
+//! name only when it is complete, verified and synced. So a node, the commands and a web server can
+//! use a folder at the same time, without a lock.
 
 use crate::body::{Decided, Expected};
 use crate::error::{ArchiveError, Flaw};
@@ -32,7 +33,8 @@ const OPEN_MAX: usize = 8;
 /// A temporary file that has not changed for so long was left by a process that has crashed.
 const ABANDONED: Duration = Duration::from_secs(600);
 
-/// Tells long work whether its result is still wanted. It gets the epoch that the work has reached, so it can also report progress.
+/// Tells long work whether its result is still wanted. It gets the epoch that the work has reached,
+/// so it can also report progress.
 pub type GoesOn<'a> = &'a dyn Fn(u64) -> bool;
 
 /// The files of one shard.
@@ -46,11 +48,16 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// The folder of the shard of `trust` in the archive at `root`. Nothing is created until a file is added.
+    /// The folder of the shard of `trust` in the archive at `root`. Nothing is created until a file
+    /// is added.
     ///
     /// # Errors
     /// [`ArchiveError::File`] if it cannot be listed, or if the archive belongs to another genesis.
-    pub fn open(root: &Path, genesis: Arc<Genesis>, trust: Arc<Trust>) -> Result<Folder, ArchiveError> {
+    pub fn open(
+        root: &Path,
+        genesis: Arc<Genesis>,
+        trust: Arc<Trust>,
+    ) -> Result<Folder, ArchiveError> {
         let path = root.join(GENESIS);
         match fs::read(&path) {
             Ok(bytes) if bytes != genesis.to_bytes() => {
@@ -61,7 +68,8 @@ impl Folder {
         }
         .map_err(ArchiveError::file(&path))?;
         let (root, dir) = (root.to_owned(), root.join(trust.shard().to_string()));
-        let folder = Folder { root, dir, genesis, trust, listing: Mutex::default(), open: Mutex::default() };
+        let folder =
+            Folder { root, dir, genesis, trust, listing: Mutex::default(), open: Mutex::default() };
         folder.rescan()?;
         Ok(folder)
     }
@@ -95,7 +103,8 @@ impl Folder {
         lock(&self.listing).clone()
     }
 
-    /// Lists the files again, because other processes may have changed them. Returns whether they have.
+    /// Lists the files again, because other processes may have changed them. Returns whether they
+    /// have.
     ///
     /// # Errors
     /// [`ArchiveError::File`].
@@ -117,7 +126,9 @@ impl Folder {
         let path = self.path(&segment_name(span));
         let segment = Arc::new(Segment::open(&path, &self.trust)?);
         if segment.head().span != span {
-            return Err(ArchiveError::invalid(path.display())(Flaw::OtherSpan(segment.head().span)));
+            return Err(ArchiveError::invalid(path.display())(Flaw::OtherSpan(
+                segment.head().span,
+            )));
         }
         let mut open = lock(&self.open);
         open.push_front(segment.clone());
@@ -130,7 +141,8 @@ impl Folder {
     /// # Errors
     /// [`ArchiveError`], which is `Missing` if there is none.
     pub fn segment_of(&self, epoch: u64) -> Result<Arc<Segment>, ArchiveError> {
-        let open = || self.segment(self.listing().segment_of(epoch).ok_or(ArchiveError::missing(epoch))?);
+        let open =
+            || self.segment(self.listing().segment_of(epoch).ok_or(ArchiveError::missing(epoch))?);
         match open() {
             // Another process may have merged the piece into a whole segment.
             Err(ArchiveError::File { source, .. }) if source.kind() == ErrorKind::NotFound => {
@@ -159,7 +171,9 @@ impl Folder {
     /// # Errors
     /// [`ArchiveError::Missing`] with the first gap.
     pub fn require(&self, span: Span) -> Result<(), ArchiveError> {
-        span.without(&self.listing().epochs()).first().map_or(Ok(()), |gap| Err(ArchiveError::Missing(*gap)))
+        span.without(&self.listing().epochs())
+            .first()
+            .map_or(Ok(()), |gap| Err(ArchiveError::Missing(*gap)))
     }
 
     /// Reads all cuts of `span` in order, and verifies that each segment continues the one before.
@@ -169,9 +183,11 @@ impl Folder {
             let segment = self.segment_of(epoch)?;
             let decided = segment.read(epoch)?;
             match before.replace(decided.cut.header.digest()) {
-                Some(digest) if digest != decided.cut.header.predecessor => Err(ArchiveError::invalid(
-                    self.path(&segment_name(segment.head().span)).display(),
-                )(Flaw::Chain(epoch))),
+                Some(digest) if digest != decided.cut.header.predecessor => {
+                    Err(ArchiveError::invalid(
+                        self.path(&segment_name(segment.head().span)).display(),
+                    )(Flaw::Chain(epoch)))
+                }
                 _ => Ok(decided),
             }
         })
@@ -180,7 +196,8 @@ impl Folder {
     /// The last epoch whose cut is before `time_us`, or 0 if there is none.
     ///
     /// # Errors
-    /// [`ArchiveError::Missing`] if that time lies in a gap, or before the first epoch that is kept.
+    /// [`ArchiveError::Missing`] if that time lies in a gap, or before the first epoch that is
+    /// kept.
     pub fn epoch_before(&self, time_us: u64) -> Result<u64, ArchiveError> {
         let mut found = 0;
         for run in self.listing().epochs().iter().map(Span::from) {
@@ -191,7 +208,8 @@ impl Folder {
                     last: opening.epoch(),
                 }));
             }
-            // Times ascend with the epochs, so a binary search finds the last one that is early enough.
+            // Times ascend with the epochs, so a binary search finds the last one that is early
+            // enough.
             let (mut low, mut high) = (opening.epoch(), run.last.saturating_add(1));
             while high.saturating_sub(low) > 1 {
                 let middle = low.midpoint(high);
@@ -205,23 +223,29 @@ impl Folder {
         Ok(found)
     }
 
-    /// Verifies that the epochs of `head` continue the segments before them, and are continued by those after them.
+    /// Verifies that the epochs of `head` continue the segments before them, and are continued by
+    /// those after them.
     ///
     /// # Errors
     /// [`Flaw::Chain`]. A neighbour that cannot be read is no reason to refuse this head.
     pub fn check_neighbours(&self, head: &Head) -> Result<(), Flaw> {
         let (opening, Span { last, .. }) = (head.before.epoch(), head.span);
         for (neighbour, shared) in [(opening, opening), (last.saturating_add(1), last)] {
-            if self.segment_of(neighbour).is_ok_and(|other| other.head().cut(shared) != head.cut(shared)) {
+            if self
+                .segment_of(neighbour)
+                .is_ok_and(|other| other.head().cut(shared) != head.cut(shared))
+            {
                 return Err(Flaw::Chain(shared));
             }
         }
         Ok(())
     }
 
-    /// Writes the segment of a head. `frame_of` delivers each frame, and `origin` names its source in errors.
+    /// Writes the segment of a head. `frame_of` delivers each frame, and `origin` names its source
+    /// in errors.
     ///
-    /// Everything is verified before it is written. `check` verifies the payers' signatures, unless the source has done that already.
+    /// Everything is verified before it is written. `check` verifies the payers' signatures, unless
+    /// the source has done that already.
     ///
     /// # Errors
     /// [`ArchiveError`]. The folder is unchanged then.
@@ -242,20 +266,25 @@ impl Folder {
                 return Err(ArchiveError::Interrupted);
             }
             let frame = frame_of(&expected)?;
-            expected.open(&frame).and_then(|decided| check(&decided, &self.trust)).map_err(&invalid)?;
+            expected
+                .open(&frame)
+                .and_then(|decided| check(&decided, &self.trust))
+                .map_err(&invalid)?;
             output.write(frame.as_bytes()).map_err(&unwritable)?;
         }
         let file = output.finish().map_err(&unwritable)?;
         self.change(|listing| {
             self.name(file, &self.path(&segment_name(head.span)))?;
             listing.set(head.span, true);
-            let is_replaced = |piece: &&Span| **piece != head.span && piece.within(head.span) == **piece;
+            let is_replaced =
+                |piece: &&Span| **piece != head.span && piece.within(head.span) == **piece;
             let replaced: Vec<Span> = listing.pieces.iter().filter(is_replaced).copied().collect();
             replaced.into_iter().try_for_each(|piece| self.delete(listing, piece))
         })
     }
 
-    /// Copies a segment from a web server or a peer, which `origin` names. `accept` may refuse it by its head. Returns its span.
+    /// Copies a segment from a web server or a peer, which `origin` names. `accept` may refuse it
+    /// by its head. Returns its span.
     ///
     /// # Errors
     /// [`ArchiveError`]. The folder is unchanged then.
@@ -269,7 +298,8 @@ impl Folder {
         let failed = ArchiveError::fetch(origin);
         let head = segment::read_head(source, &self.trust).map_err(&failed)?;
         accept(&head).map_err(ArchiveError::invalid(origin))?;
-        let frame_of = |expected: &Expected<'_>| Frame::read(source, expected.bytes_max()).map_err(&failed);
+        let frame_of =
+            |expected: &Expected<'_>| Frame::read(source, expected.bytes_max()).map_err(&failed);
         self.add(&head, origin, goes_on, frame_of, Decided::check_payers).map(|()| head.span)
     }
 
@@ -282,20 +312,23 @@ impl Folder {
         })
     }
 
-    /// Renames a damaged file to `NAME.damaged`, so that its epochs count as missing and are fetched again.
+    /// Renames a damaged file to `NAME.damaged`, so that its epochs count as missing and are
+    /// fetched again.
     ///
     /// # Errors
     /// [`ArchiveError::File`].
     pub fn set_aside(&self, name: &str) -> Result<(), ArchiveError> {
         let path = self.path(name);
-        fs::rename(&path, path.with_added_extension("damaged")).map_err(ArchiveError::file(&path))?;
+        fs::rename(&path, path.with_added_extension("damaged"))
+            .map_err(ArchiveError::file(&path))?;
         self.rescan().and_then(|_| self.publish())
     }
 
-    /// Makes `start` the first epoch to keep, and deletes all files that end before it. The checkpoint of the epoch before it stays. Returns
-    /// the number of deleted files.
+    /// Makes `start` the first epoch to keep, and deletes all files that end before it. The
+    /// checkpoint of the epoch before it stays. Returns the number of deleted files.
     ///
-    /// The start is written first, so no node fetches what is being deleted, and the same call finishes the work after an interruption.
+    /// The start is written first, so no node fetches what is being deleted, and the same call
+    /// finishes the work after an interruption.
     ///
     /// # Errors
     /// [`ArchiveError::File`].
@@ -304,7 +337,9 @@ impl Folder {
         self.change(|listing| {
             self.write(&self.path(START), format!("{start}\n").as_bytes())?;
             listing.start = start;
-            for span in old.segments(Span { first: 1, last: start.saturating_sub(1) }).filter(|span| span.last < start)
+            for span in old
+                .segments(Span { first: 1, last: start.saturating_sub(1) })
+                .filter(|span| span.last < start)
             {
                 self.delete(listing, span)?;
                 deleted = deleted.saturating_add(1);
@@ -333,18 +368,24 @@ impl Folder {
     /// [`ArchiveError::File`].
     pub fn sweep(&self) -> Result<(), ArchiveError> {
         let names = listing::names(&self.dir).map_err(ArchiveError::file(&self.dir))?;
-        let age = |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok()?.elapsed().ok();
-        let temporary = names.iter().filter(|name| name.starts_with(TEMPORARY)).map(|name| self.path(name));
+        let age =
+            |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok()?.elapsed().ok();
+        let temporary =
+            names.iter().filter(|name| name.starts_with(TEMPORARY)).map(|name| self.path(name));
         temporary
             .filter(|path| age(path) > Some(ABANDONED))
             .try_for_each(|path| remove(&path).map_err(ArchiveError::file(&path)))
     }
 
     /// Changes files together with their listing, and publishes that.
-    fn change(&self, change: impl FnOnce(&mut Listing) -> io::Result<()>) -> Result<(), ArchiveError> {
+    fn change(
+        &self,
+        change: impl FnOnce(&mut Listing) -> io::Result<()>,
+    ) -> Result<(), ArchiveError> {
         let mut listing = lock(&self.listing);
         let changed = change(Arc::make_mut(&mut listing));
-        let published = changed.and_then(|()| self.write(&self.path(INDEX), &serde_json::to_vec(&**listing)?));
+        let published =
+            changed.and_then(|()| self.write(&self.path(INDEX), &serde_json::to_vec(&**listing)?));
         published.map_err(ArchiveError::file(&self.dir))
     }
 
@@ -358,9 +399,11 @@ impl Folder {
         self.name(file, path)
     }
 
-    /// Creates a file that is deleted unless it gets a name. The first one also creates the archive.
+    /// Creates a file that is deleted unless it gets a name. The first one also creates the
+    /// archive.
     fn temporary(&self) -> io::Result<NamedTempFile> {
-        // A web server runs as another user, so the files are readable by all, unless the network is closed.
+        // A web server runs as another user, so the files are readable by all, unless the network
+        // is closed.
         let mode = if self.genesis.is_closed() { 0o700 } else { 0o755 };
         durable::check_owner(&self.root)?;
         DirBuilder::new().recursive(true).mode(mode).create(&self.dir)?;
@@ -378,7 +421,8 @@ impl Folder {
         create()
     }
 
-    /// Gives a complete file its name, durably, because the node may delete its own copy of the data next.
+    /// Gives a complete file its name, durably, because the node may delete its own copy of the
+    /// data next.
     fn name(&self, file: NamedTempFile, path: &Path) -> io::Result<()> {
         let parent = path.parent().unwrap_or(&self.dir);
         if !parent.is_dir() {
@@ -393,5 +437,6 @@ impl Folder {
 
 /// Deletes a file, unless another process has done that already.
 fn remove(path: &Path) -> io::Result<()> {
-    fs::remove_file(path).or_else(|error| if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(error) })
+    fs::remove_file(path)
+        .or_else(|error| if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(error) })
 }

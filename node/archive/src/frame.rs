@@ -1,6 +1,7 @@
 //! Frames, the compressed units of all files of an archive.
 //!
-//! A frame is a length (u32, little endian) and that many bytes of DEFLATE (RFC 1951), which inflate to one value in canonical bytes.
+//! A frame is a length (u32, little endian) and that many bytes of DEFLATE (RFC 1951), which
+//! inflate to one value in canonical bytes.
 
 use crate::error::Flaw;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -19,12 +20,15 @@ pub(crate) const CUT_OFF: Flaw = Flaw::Malformed("it is cut off");
 pub struct Frame(Vec<u8>);
 
 impl Frame {
-    /// Compresses a value. Most bytes of an archive are hashes and signatures, so the fastest level saves nearly as much as the best.
+    /// Compresses a value. Most bytes of an archive are hashes and signatures, so the fastest level
+    /// saves nearly as much as the best.
     #[must_use]
     pub fn pack(value: &impl BorshSerialize) -> Frame {
         let (plain, mut packed) = (smt_types::codec::to_bytes(value), Vec::new());
-        let read = DeflateEncoder::new(plain.as_slice(), Compression::fast()).read_to_end(&mut packed);
-        let length = u32::try_from(read.expect("compressing in memory cannot fail")).unwrap_or(u32::MAX);
+        let read =
+            DeflateEncoder::new(plain.as_slice(), Compression::fast()).read_to_end(&mut packed);
+        let length =
+            u32::try_from(read.expect("compressing in memory cannot fail")).unwrap_or(u32::MAX);
         Frame([&length.to_le_bytes()[..], &packed].concat())
     }
 
@@ -51,9 +55,13 @@ impl Frame {
     pub fn unpack<T: BorshDeserialize>(&self, bytes_max: usize) -> Result<T, Flaw> {
         let (mut decoder, mut plain) =
             (DeflateDecoder::new(self.0.get(LENGTH_BYTES..).unwrap_or_default()), Vec::new());
-        let read = decoder.by_ref().take((bytes_max as u64).saturating_add(1)).read_to_end(&mut plain);
+        let read =
+            decoder.by_ref().take((bytes_max as u64).saturating_add(1)).read_to_end(&mut plain);
         let is_exact = read.is_ok_and(|bytes| bytes <= bytes_max) && decoder.get_ref().is_empty();
-        is_exact.then(|| borsh::from_slice(&plain).ok()).flatten().ok_or(Flaw::Malformed("a frame cannot be decoded"))
+        is_exact
+            .then(|| borsh::from_slice(&plain).ok())
+            .flatten()
+            .ok_or(Flaw::Malformed("a frame cannot be decoded"))
     }
 
     /// A file with this frame alone: `mark`, the frame, and BLAKE3 of both.
@@ -68,7 +76,11 @@ impl Frame {
     ///
     /// # Errors
     /// As for [`Frame::read`].
-    pub fn read_file<T: BorshDeserialize>(source: &mut dyn Read, mark: &[u8], bytes_max: usize) -> io::Result<T> {
+    pub fn read_file<T: BorshDeserialize>(
+        source: &mut dyn Read,
+        mark: &[u8],
+        bytes_max: usize,
+    ) -> io::Result<T> {
         let (frame, mut checksum) = (Frame::read_first(source, mark, bytes_max)?, Vec::new());
         source.take(const { blake3::OUT_LEN as u64 + 1 }).read_to_end(&mut checksum)?;
         if blake3::Hasher::new().update(mark).update(&frame.0).finalize() != *checksum.as_slice() {
@@ -78,10 +90,16 @@ impl Frame {
     }
 
     /// Reads the `mark` with which a file begins, and the frame after it.
-    pub(crate) fn read_first(source: &mut dyn Read, mark: &[u8], bytes_max: usize) -> io::Result<Frame> {
+    pub(crate) fn read_first(
+        source: &mut dyn Read,
+        mark: &[u8],
+        bytes_max: usize,
+    ) -> io::Result<Frame> {
         let mut found = Vec::new();
         source.take(mark.len() as u64).read_to_end(&mut found)?;
-        let version = mark.strip_suffix(b"1\n").and_then(|kind| str::from_utf8(found.strip_prefix(kind)?).ok());
+        let version = mark
+            .strip_suffix(b"1\n")
+            .and_then(|kind| str::from_utf8(found.strip_prefix(kind)?).ok());
         match version.and_then(|version| version.trim().parse().ok()) {
             _ if found == mark => Frame::read(source, bytes_max),
             Some(newer @ 2..) => Err(Flaw::Newer(newer).into()),

@@ -1,6 +1,7 @@
 //! The head of a segment: the headers of its epochs, and the signatures that certify them.
 //!
-//! A reader verifies the head first. It can then verify each body by itself, in any order, and never has to keep unverified data.
+//! A reader verifies the head first. It can then verify each body by itself, in any order, and
+//! never has to keep unverified data.
 
 use crate::error::Flaw;
 use crate::span::{Span, WINDOW_EPOCHS};
@@ -15,7 +16,8 @@ use smt_types::header::HeaderSignature;
 use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::{Bounded, Epoch, HandOver, SnapshotHeader};
 
-/// The most summaries in a head: those of a window, and as many again on the way to a certified header.
+/// The most summaries in a head: those of a window, and as many again on the way to a certified
+/// header.
 const SUMMARIES_MAX: usize = 512;
 const _: () = assert!(SUMMARIES_MAX as u64 == 2 * WINDOW_EPOCHS);
 
@@ -69,7 +71,8 @@ impl Summary {
     }
 }
 
-/// The headers of a span of epochs, with the proof that the shard has certified them. It proves nothing before [`Head::verify`].
+/// The headers of a span of epochs, with the proof that the shard has certified them. It proves
+/// nothing before [`Head::verify`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Head {
     /// The epochs whose bodies follow.
@@ -78,28 +81,37 @@ pub struct Head {
     pub before: Cut,
     /// The history at that cut.
     pub history: History,
-    /// The cuts of the span. A quorum need not have signed every header, so later cuts follow until one is certified.
+    /// The cuts of the span. A quorum need not have signed every header, so later cuts follow until
+    /// one is certified.
     pub summaries: Bounded<Summary, SUMMARIES_MAX>,
-    /// A quorum's signatures of the last header. Each header names its predecessor, so they certify all of them.
+    /// A quorum's signatures of the last header. Each header names its predecessor, so they certify
+    /// all of them.
     pub signatures: Bounded<HeaderSignature, MAX_REPLICAS>,
     /// The hand-overs from the genesis to the committee that has signed.
     pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
 }
 
 impl Head {
-    /// Reads the head of a span that this store has executed. Returns `None` if a row is missing, or if no header from the last one on is
-    /// certified yet.
+    /// Reads the head of a span that this store has executed. Returns `None` if a row is missing,
+    /// or if no header from the last one on is certified yet.
     #[must_use]
     pub fn stored(span: Span, reader: &dyn Reader, trust: &Trust) -> Option<Head> {
         let cut = |epoch: Epoch| {
-            let header = if epoch.0 == 0 { trust.genesis.clone() } else { stored::own_header(reader, epoch)?.header };
+            let header = if epoch.0 == 0 {
+                trust.genesis.clone()
+            } else {
+                stored::own_header(reader, epoch)?.header
+            };
             let (parts, transactions) = history::stored_parts(reader, epoch)?;
             Some((Cut { header, parts }, transactions))
         };
-        let summary = |epoch| cut(Epoch(epoch)).and_then(|(cut, root)| Some(Summary { cut, transactions: root? }));
+        let summary = |epoch| {
+            cut(Epoch(epoch)).and_then(|(cut, root)| Some(Summary { cut, transactions: root? }))
+        };
         let opening = Epoch(span.first.checked_sub(1)?);
         let mut later = span.last..span.last.saturating_add(WINDOW_EPOCHS);
-        let certified = later.find_map(|epoch| stored::header(reader, trust.shard(), Epoch(epoch)))?;
+        let certified =
+            later.find_map(|epoch| stored::header(reader, trust.shard(), Epoch(epoch)))?;
         let signed = certified.header.epoch;
         let mut hand_overs = stored::hand_overs(reader, trust.shard());
         hand_overs.retain(|hand_over| hand_over.header.epoch < signed);
@@ -107,21 +119,23 @@ impl Head {
             span,
             before: cut(opening)?.0,
             history: StoredHistory::new(reader, opening).frontier()?,
-            summaries: Bounded::new((span.first..=signed.0).map(summary).collect::<Option<_>>()?).ok()?,
+            summaries: Bounded::new((span.first..=signed.0).map(summary).collect::<Option<_>>()?)
+                .ok()?,
             signatures: certified.signatures,
             hand_overs: Bounded::truncated(hand_overs),
         })
     }
 
-    /// Verifies that the shard has certified all headers, and that they commit to everything else in the head.
+    /// Verifies that the shard has certified all headers, and that they commit to everything else
+    /// in the head.
     ///
     /// Cost: the signatures of one header, and a few hashes for each epoch.
     ///
     /// # Errors
     /// [`Flaw`] naming the first fault.
     pub fn verify(&self, trust: &Trust) -> Result<(), Flaw> {
-        let is_covered =
-            self.before.epoch().checked_add(1) == Some(self.span.first) && self.summary(self.span.last).is_some();
+        let is_covered = self.before.epoch().checked_add(1) == Some(self.span.first)
+            && self.summary(self.span.last).is_some();
         if !self.span.fits_window() || !is_covered {
             return Err(Flaw::Malformed("its headers do not cover its epochs"));
         }
@@ -131,7 +145,10 @@ impl Head {
         }
         for summary in self.summaries.iter() {
             let is_linked = summary.cut.header.predecessor == before.header.digest();
-            if !is_linked || history.append(&summary.entry()).is_err() || !summary.cut.commits_to(&history) {
+            if !is_linked
+                || history.append(&summary.entry()).is_err()
+                || !summary.cut.commits_to(&history)
+            {
                 return Err(Flaw::Chain(history.size()));
             }
             before = &summary.cut;
@@ -148,7 +165,11 @@ impl Head {
     /// The cut of an epoch, which may also be the one before the span.
     #[must_use]
     pub fn cut(&self, epoch: u64) -> Option<&Cut> {
-        if epoch == self.before.epoch() { Some(&self.before) } else { Some(&self.summary(epoch)?.cut) }
+        if epoch == self.before.epoch() {
+            Some(&self.before)
+        } else {
+            Some(&self.summary(epoch)?.cut)
+        }
     }
 
     /// The cut whose header has the signatures.
@@ -172,9 +193,20 @@ impl Head {
     pub fn slice(&self, span: Span) -> Option<Head> {
         let span = Some(span.within(self.span)).filter(|span| span.fits_window())?;
         let opening = span.first.saturating_sub(1);
-        let summaries = self.summaries.iter().filter(|summary| summary.cut.epoch() > opening).cloned().collect();
+        let summaries = self
+            .summaries
+            .iter()
+            .filter(|summary| summary.cut.epoch() > opening)
+            .cloned()
+            .collect();
         let (before, history) = (self.cut(opening)?.clone(), self.history_at(opening)?);
-        Some(Head { span, before, history, summaries: Bounded::truncated(summaries), ..self.clone() })
+        Some(Head {
+            span,
+            before,
+            history,
+            summaries: Bounded::truncated(summaries),
+            ..self.clone()
+        })
     }
 
     /// The head of its own span and of the one that follows it.
@@ -184,6 +216,12 @@ impl Head {
         summaries.retain(|summary| summary.cut.epoch() < next.span.first);
         summaries.extend(next.summaries.iter().cloned());
         let span = Span { first: self.span.first, last: next.span.last };
-        Head { span, before: self.before, history: self.history, summaries: Bounded::truncated(summaries), ..next }
+        Head {
+            span,
+            before: self.before,
+            history: self.history,
+            summaries: Bounded::truncated(summaries),
+            ..next
+        }
     }
 }

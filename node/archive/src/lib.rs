@@ -1,4 +1,5 @@
-//! The archive: a shard's history in immutable files that anybody can copy, and verify from the genesis.
+//! The archive: a shard's history in immutable files that anybody can copy, and verify from the
+//! genesis.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -12,8 +13,9 @@
 //! | [`receipt`], [`statement`] | proofs of one record, and of everything that an account has paid and received |
 //! | [`rows`] | a cut as the rows that exports and indexers get |
 //!
-//! Nothing in a file is used before it is verified, so files may come from anybody. `docs/operate/archive.md` is the guide for operators and
-//! auditors, and `docs/internals/archive.md` explains the design.
+//! Nothing in a file is used before it is verified, so files may come from anybody.
+//! `docs/operate/archive.md` is the guide for operators and auditors, and
+//! `docs/internals/archive.md` explains the design.
 
 pub mod balances;
 pub mod body;

@@ -7,7 +7,8 @@
 //! | `start` | the first epoch to keep, once the archive has been pruned |
 //! | `index.json` | the [`Listing`], because web servers do not list folders |
 //!
-//! A segment that holds only a part of its window is a *piece*. Pieces are deleted once the whole window is in one segment.
+//! A segment that holds only a part of its window is a *piece*. Pieces are deleted once the whole
+//! window is in one segment.
 
 use crate::span::{self, Epochs, Span, WINDOW_EPOCHS};
 use serde::{Deserialize, Serialize};
@@ -27,7 +28,12 @@ const GROUP_EPOCHS: u64 = 1000 * WINDOW_EPOCHS;
 /// The path of a segment within the shard's folder.
 #[must_use]
 pub fn segment_name(span: Span) -> String {
-    format!("{:04}/{:010}-{:010}.segment", span.first.saturating_sub(1) / GROUP_EPOCHS, span.first, span.last)
+    format!(
+        "{:04}/{:010}-{:010}.segment",
+        span.first.saturating_sub(1) / GROUP_EPOCHS,
+        span.first,
+        span.last
+    )
 }
 
 /// The path of a checkpoint within the shard's folder.
@@ -36,7 +42,8 @@ pub fn checkpoint_name(epoch: u64) -> String {
     format!("accounts/{epoch:010}.accounts")
 }
 
-/// The files of a shard, by their names alone. It is small for an archive of any age, because it lists whole windows as runs.
+/// The files of a shard, by their names alone. It is small for an archive of any age, because it
+/// lists whole windows as runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Listing {
     /// The first epoch to keep, or 0 if the archive has never been pruned.
@@ -50,7 +57,8 @@ pub struct Listing {
 }
 
 impl Listing {
-    /// Lists a shard's folder. One that does not exist is empty, and files with other names are ignored.
+    /// Lists a shard's folder. One that does not exist is empty, and files with other names are
+    /// ignored.
     ///
     /// # Errors
     /// An error of the file system, or a `start` that holds no number.
@@ -61,7 +69,9 @@ impl Listing {
                 let name = format!("{folder}/{file}");
                 let mut numbers = file.split(['-', '.']).map_while(|number| number.parse().ok());
                 match (numbers.next(), numbers.next()) {
-                    (Some(epoch), None) if name == checkpoint_name(epoch) => drop(listing.checkpoints.insert(epoch)),
+                    (Some(epoch), None) if name == checkpoint_name(epoch) => {
+                        drop(listing.checkpoints.insert(epoch))
+                    }
                     (Some(first), Some(last)) if name == segment_name(Span { first, last }) => {
                         match (Span { first, last }) {
                             span if span.is_window() => windows.insert(span.epochs()),
@@ -74,14 +84,14 @@ impl Listing {
         }
         listing.windows = windows.iter().map(Span::from).collect();
         listing.start = match std::fs::read_to_string(dir.join(START)) {
-            Ok(text) => text
-                .trim()
-                .parse()
-                .map_err(|_| io::Error::other("its file `start` holds no epoch: delete that file"))?,
+            Ok(text) => text.trim().parse().map_err(|_| {
+                io::Error::other("its file `start` holds no epoch: delete that file")
+            })?,
             Err(error) if error.kind() == io::ErrorKind::NotFound => 0,
             Err(error) => return Err(error),
         };
-        // Pruning always leaves a segment. A start beyond all of them is damaged, and would make an empty archive look complete.
+        // Pruning always leaves a segment. A start beyond all of them is damaged, and would make an
+        // empty archive look complete.
         if listing.start > listing.extent().last {
             listing.start = 0;
         }
@@ -110,13 +120,16 @@ impl Listing {
 
     /// The segments that have epochs of `span`: the whole windows in order, and then the pieces.
     pub fn segments(&self, span: Span) -> impl Iterator<Item = Span> {
-        let runs = self.windows.iter().map(move |run| run.within(span)).filter(|run| run.count() > 0);
+        let runs =
+            self.windows.iter().map(move |run| run.within(span)).filter(|run| run.count() > 0);
         let windows = runs.flat_map(|run| {
-            let next =
-                move |window: &Span| (window.last < run.last).then(|| Span::window_of(window.last.saturating_add(1)));
+            let next = move |window: &Span| {
+                (window.last < run.last).then(|| Span::window_of(window.last.saturating_add(1)))
+            };
             std::iter::successors(Some(Span::window_of(run.first)), next)
         });
-        windows.chain(self.pieces.iter().copied().filter(move |piece| piece.within(span).count() > 0))
+        windows
+            .chain(self.pieces.iter().copied().filter(move |piece| piece.within(span).count() > 0))
     }
 
     /// Notes that the segment of `span` exists, or that it no longer does.
@@ -135,7 +148,9 @@ impl Listing {
 /// The names in a folder, or none if it does not exist.
 pub(crate) fn names(dir: &Path) -> io::Result<Vec<String>> {
     match std::fs::read_dir(dir) {
-        Ok(entries) => entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect(),
+        Ok(entries) => {
+            entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
+        }
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
         Err(error) => Err(error),
     }

@@ -8,12 +8,17 @@ use smt_types::proof::{HistoryReceipt, Record};
 use smt_types::{Bounded, Digest};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Makes the receipt of a record of `decided`, under the certified header of its segment. Returns `None` if that is another segment.
+/// Makes the receipt of a record of `decided`, under the certified header of its segment. Returns
+/// `None` if that is another segment.
 #[must_use]
 pub fn receipt(head: &Head, decided: &Decided, record: Record) -> Option<HistoryReceipt> {
     let mut paths = Paths::new(head.history.clone());
     for summary in head.summaries.iter() {
-        if summary.cut == decided.cut { paths.add(decided, [record.key()])? } else { paths.skip(&summary.entry())? }
+        if summary.cut == decided.cut {
+            paths.add(decided, [record.key()])?
+        } else {
+            paths.skip(&summary.entry())?
+        }
     }
     let certified = head.certified();
     Some(HistoryReceipt {
@@ -26,8 +31,8 @@ pub fn receipt(head: &Head, decided: &Decided, record: Record) -> Option<History
     })
 }
 
-/// Makes paths to records while it follows the history, epoch by epoch. It keeps only those nodes of the history that the paths need, so
-/// years of history take little memory.
+/// Makes paths to records while it follows the history, epoch by epoch. It keeps only those nodes
+/// of the history that the paths need, so years of history take little memory.
 pub(crate) struct Paths {
     history: History,
     nodes: BTreeMap<(u8, u64), Hash>,
@@ -43,8 +48,13 @@ impl Paths {
     }
 
     /// Appends the next epoch, and begins a path for each of `keys`.
-    pub(crate) fn add(&mut self, decided: &Decided, keys: impl IntoIterator<Item = Key>) -> Option<()> {
-        let (root, epoch, count) = (decided.transactions.root(), decided.cut.header.epoch, self.paths.len());
+    pub(crate) fn add(
+        &mut self,
+        decided: &Decided,
+        keys: impl IntoIterator<Item = Key>,
+    ) -> Option<()> {
+        let (root, epoch, count) =
+            (decided.transactions.root(), decided.cut.header.epoch, self.paths.len());
         self.paths.extend(keys.into_iter().map(|key| SlotProof {
             epoch,
             count: root.count,
@@ -66,7 +76,11 @@ impl Paths {
         let Paths { history, nodes, wanted, .. } = self;
         let keep = |height: u8, index: u64, hash: &Hash| {
             let sibling = index ^ 1;
-            if wanted.range(sibling << height..).next().is_some_and(|leaf| leaf >> height == sibling) {
+            if wanted
+                .range(sibling << height..)
+                .next()
+                .is_some_and(|leaf| leaf >> height == sibling)
+            {
                 nodes.insert((height, index), *hash);
             }
         };
@@ -74,14 +88,16 @@ impl Paths {
     }
 
     fn keep_peaks(&mut self) {
-        self.nodes.extend(self.history.peaks().map(|(height, index, hash)| ((height, index), *hash)));
+        self.nodes
+            .extend(self.history.peaks().map(|(height, index, hash)| ((height, index), *hash)));
     }
 
     /// The paths in the order of their keys, under the history at the last epoch that was appended.
     pub(crate) fn finish(mut self) -> Option<Vec<SlotProof>> {
         self.keep_peaks();
         let complete = |path: &SlotProof| {
-            let history = InclusionProof::new(&self, path.epoch.0.checked_sub(1)?, self.size()).ok()?;
+            let history =
+                InclusionProof::new(&self, path.epoch.0.checked_sub(1)?, self.size()).ok()?;
             Some(SlotProof { history: Bounded::truncated(history.encode()), ..path.clone() })
         };
         self.paths.iter().map(complete).collect()

@@ -33,22 +33,39 @@ pub enum Row {
 pub fn time_text(time_us: u64) -> String {
     // The format ends with the year 9999.
     let since = Duration::from_micros(time_us).min(Duration::from_secs(253_402_300_799));
-    humantime::format_rfc3339_micros(UNIX_EPOCH.checked_add(since).unwrap_or(UNIX_EPOCH)).to_string()
+    humantime::format_rfc3339_micros(UNIX_EPOCH.checked_add(since).unwrap_or(UNIX_EPOCH))
+        .to_string()
 }
 
-/// The rows of a cut after the first `skip`, in the same order on every node. The cut's fees are no payment, so they have no row.
-pub fn rows<'a>(decided: &'a Decided, genesis: &Genesis, skip: usize) -> impl Iterator<Item = Row> + use<'a> {
+/// The rows of a cut after the first `skip`, in the same order on every node. The cut's fees are no
+/// payment, so they have no row.
+pub fn rows<'a>(
+    decided: &'a Decided,
+    genesis: &Genesis,
+    skip: usize,
+) -> impl Iterator<Item = Row> + use<'a> {
     let (body, shard) = (&decided.body, decided.cut.header.shard);
     let signed = body.payments.iter().map(|signed| Source::Signed(&signed.payment));
-    let credits = body.credits.iter().filter(move |credit| !credit.is_fees_of(shard)).map(Source::Credit);
-    let ran = body.entries.iter().flat_map(|entry| entry.outcomes.iter().map(move |ran| (entry, ran)));
+    let credits =
+        body.credits.iter().filter(move |credit| !credit.is_fees_of(shard)).map(Source::Credit);
+    let ran =
+        body.entries.iter().flat_map(|entry| entry.outcomes.iter().map(move |ran| (entry, ran)));
     let operations = ran.flat_map(|(entry, ran)| {
-        let events = ran.events.iter().zip(0..).map(move |(event, number)| Source::Event(entry, ran, number, event));
+        let events = ran
+            .events
+            .iter()
+            .zip(0..)
+            .map(move |(event, number)| Source::Event(entry, ran, number, event));
         std::iter::once(Source::Operation(entry, ran)).chain(events)
     });
-    let writer =
-        Writer { decided, hrp: genesis.hrp(), fee: genesis.limits.fee(), time: time_text(decided.cut.time_us()) };
-    // Skipping comes before converting, because a reader of a large epoch skips most of it for each page.
+    let writer = Writer {
+        decided,
+        hrp: genesis.hrp(),
+        fee: genesis.limits.fee(),
+        time: time_text(decided.cut.time_us()),
+    };
+    // Skipping comes before converting, because a reader of a large epoch skips most of it for each
+    // page.
     signed
         .chain(credits)
         .chain(body.voids.iter().map(Source::Void))
@@ -79,11 +96,15 @@ impl Writer<'_> {
         let (shard, epoch) = (self.decided.cut.header.shard, Decimal(self.decided.cut.epoch()));
         match source {
             Source::Signed(payment) => Row::Payment(self.payment(&Credit::of_payment(payment))),
-            Source::Credit(credit) if shard.contains(&credit.payer) => Row::Payment(self.payment(credit)),
-            Source::Credit(credit) => Row::Credit(self.payment(credit)),
-            Source::Void(slot) => {
-                Row::Void(VoidRow { epoch, payer: address_text(&slot.payer, self.hrp), seq: Decimal(slot.seq.0) })
+            Source::Credit(credit) if shard.contains(&credit.payer) => {
+                Row::Payment(self.payment(credit))
             }
+            Source::Credit(credit) => Row::Credit(self.payment(credit)),
+            Source::Void(slot) => Row::Void(VoidRow {
+                epoch,
+                payer: address_text(&slot.payer, self.hrp),
+                seq: Decimal(slot.seq.0),
+            }),
             Source::Operation(entry, ran) => Row::Operation(self.operation(entry, ran)),
             Source::Event(entry, ran, number, (object, name, value)) => Row::Event(EventRow {
                 shard: shard.into(),
@@ -101,7 +122,9 @@ impl Writer<'_> {
 
     fn payment(&self, credit: &Credit) -> PaymentRow {
         let (kind, memo): (_, &[u8]) = match &credit.content {
-            Content::Memo(memo) | Content::Declared(_, memo) if credit.payer.is_object() => (PaymentKind::Object, memo),
+            Content::Memo(memo) | Content::Declared(_, memo) if credit.payer.is_object() => {
+                (PaymentKind::Object, memo)
+            }
             Content::Memo(memo) | Content::Declared(_, memo) => (PaymentKind::Signed, memo),
             Content::Answer(answer) => (PaymentKind::Answer, answer),
             Content::Refusal(kind, _) => (PaymentKind::Refusal, kind),

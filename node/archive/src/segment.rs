@@ -7,7 +7,8 @@
 //! | the body of each epoch in which something has happened | one frame each |
 //! | a checksum | BLAKE3 of all bytes before it |
 //!
-//! The checksum proves nothing about the content. It only catches changes to bits that DEFLATE ignores.
+//! The checksum proves nothing about the content. It only catches changes to bits that DEFLATE
+//! ignores.
 
 use crate::body::{Decided, Expected};
 use crate::error::{ArchiveError, Flaw};
@@ -62,7 +63,8 @@ impl<W: Write> Summing<W> {
     }
 }
 
-/// Reads an open file from an offset on. It does not move the file's cursor, so threads can share the file.
+/// Reads an open file from an offset on. It does not move the file's cursor, so threads can share
+/// the file.
 struct ReadAt<'a>(&'a File, u64);
 
 impl Read for ReadAt<'_> {
@@ -91,11 +93,13 @@ impl Segment {
     /// # Errors
     /// [`ArchiveError::File`], [`ArchiveError::Invalid`].
     pub fn open(path: &Path, trust: &Trust) -> Result<Segment, ArchiveError> {
-        let (unreadable, invalid) = (ArchiveError::file(path), ArchiveError::invalid(path.display()));
+        let (unreadable, invalid) =
+            (ArchiveError::file(path), ArchiveError::invalid(path.display()));
         let file = File::open(path).map_err(&unreadable)?;
         let mut source = ReadAt(&file, 0);
         let head = read_head(&mut source, trust).map_err(&unreadable)?;
-        let (mut offsets, mut end, size) = (BTreeMap::new(), source.1, file.metadata().map_err(&unreadable)?.len());
+        let (mut offsets, mut end, size) =
+            (BTreeMap::new(), source.1, file.metadata().map_err(&unreadable)?.len());
         for expected in Expected::all(&head) {
             let mut length = [0; LENGTH_BYTES];
             if end.saturating_add(LENGTH_BYTES as u64) > size {
@@ -103,7 +107,9 @@ impl Segment {
             }
             file.read_exact_at(&mut length, end).map_err(&unreadable)?;
             offsets.insert(expected.epoch(), end);
-            end = end.saturating_add(LENGTH_BYTES as u64).saturating_add(u32::from_le_bytes(length).into());
+            end = end
+                .saturating_add(LENGTH_BYTES as u64)
+                .saturating_add(u32::from_le_bytes(length).into());
         }
         if end.saturating_add(blake3::OUT_LEN as u64) != size {
             return Err(invalid(Flaw::Malformed("it is cut off, or has bytes after its end")));
@@ -117,12 +123,15 @@ impl Segment {
         &self.head
     }
 
-    /// The frame of an epoch as it is in the file, not verified. Returns `None` if the body is empty.
+    /// The frame of an epoch as it is in the file, not verified. Returns `None` if the body is
+    /// empty.
     ///
     /// # Errors
     /// [`ArchiveError::File`], [`ArchiveError::Invalid`].
     pub fn frame(&self, epoch: u64) -> Result<Option<Frame>, ArchiveError> {
-        let Some((offset, expected)) = self.offsets.get(&epoch).zip(Expected::of(&self.head, epoch)) else {
+        let Some((offset, expected)) =
+            self.offsets.get(&epoch).zip(Expected::of(&self.head, epoch))
+        else {
             return Ok(None);
         };
         let frame = Frame::read(&mut ReadAt(&self.file, *offset), expected.bytes_max());
@@ -135,17 +144,24 @@ impl Segment {
     /// [`ArchiveError`], which is `Missing` for an epoch of another segment.
     pub fn read(&self, epoch: u64) -> Result<Decided, ArchiveError> {
         let expected = Expected::of(&self.head, epoch).ok_or(ArchiveError::missing(epoch))?;
-        let decided =
-            self.frame(epoch)?.map_or_else(|| expected.verify(Body::default()), |frame| expected.open(&frame));
+        let decided = self
+            .frame(epoch)?
+            .map_or_else(|| expected.verify(Body::default()), |frame| expected.open(&frame));
         decided.map_err(ArchiveError::invalid(self.path.display()))
     }
 
-    /// Verifies every byte of the file: all bodies, the signatures of all payers, and the checksum. It calls `visit` with each body.
+    /// Verifies every byte of the file: all bodies, the signatures of all payers, and the checksum.
+    /// It calls `visit` with each body.
     ///
     /// # Errors
     /// [`ArchiveError::File`], [`ArchiveError::Invalid`].
-    pub fn verify(&self, trust: &Trust, mut visit: impl FnMut(&Decided)) -> Result<(), ArchiveError> {
-        let (unreadable, invalid) = (ArchiveError::file(&self.path), ArchiveError::invalid(self.path.display()));
+    pub fn verify(
+        &self,
+        trust: &Trust,
+        mut visit: impl FnMut(&Decided),
+    ) -> Result<(), ArchiveError> {
+        let (unreadable, invalid) =
+            (ArchiveError::file(&self.path), ArchiveError::invalid(self.path.display()));
         for epoch in self.offsets.keys() {
             let decided = self.read(*epoch)?;
             decided.check_payers(trust).map_err(&invalid)?;
@@ -154,6 +170,10 @@ impl Segment {
         let (mut hasher, mut checksum) = (blake3::Hasher::new(), [0; blake3::OUT_LEN]);
         hasher.update_reader(ReadAt(&self.file, 0).take(self.end)).map_err(&unreadable)?;
         self.file.read_exact_at(&mut checksum, self.end).map_err(&unreadable)?;
-        if hasher.finalize() == checksum { Ok(()) } else { Err(invalid(Flaw::Malformed("its checksum is wrong"))) }
+        if hasher.finalize() == checksum {
+            Ok(())
+        } else {
+            Err(invalid(Flaw::Malformed("its checksum is wrong")))
+        }
     }
 }

@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::ops::RangeInclusive;
 
-/// The epochs of a window. The first window has the epochs 1 to 256, because epoch 0 is the genesis.
+/// The epochs of a window. The first window has the epochs 1 to 256, because epoch 0 is the
+/// genesis.
 pub const WINDOW_EPOCHS: u64 = 256;
 
 /// A set of epochs, stored as its runs.
@@ -13,7 +14,17 @@ pub type Epochs = rangemap::RangeInclusiveSet<u64>;
 
 /// The epochs from `first` to `last`, both included.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    BorshSerialize,
+    BorshDeserialize,
+    Serialize,
+    Deserialize,
 )]
 pub struct Span {
     /// The first epoch.
@@ -65,7 +76,9 @@ impl Span {
     pub fn among(self, epochs: &Epochs) -> Vec<Span> {
         match self.count() {
             0 => Vec::new(),
-            _ => epochs.overlapping(self.epochs()).map(|run| Span::from(run).within(self)).collect(),
+            _ => {
+                epochs.overlapping(self.epochs()).map(|run| Span::from(run).within(self)).collect()
+            }
         }
     }
 

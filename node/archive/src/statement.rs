@@ -1,10 +1,13 @@
-//! The statement of a key's account: everything that it has paid and received between two cuts, with the proof that nothing is left out.
+//! The statement of a key's account: everything that it has paid and received between two cuts,
+//! with the proof that nothing is left out.
 //!
-//! Proofs of the account under both headers give its balances and seqs, and each line has a path in the history. The seqs prove that the
-//! debits are complete, because a key can only lose money by signing the next one. The sum then proves that the credits are complete, because
-//! each of them is positive.
+//! Proofs of the account under both headers give its balances and seqs, and each line has a path in
+//! the history. The seqs prove that the debits are complete, because a key can only lose money by
+//! signing the next one. The sum then proves that the credits are complete, because each of them is
+//! positive.
 //!
-//! A statement file is the mark `smt statement 1` with a line feed, one [`Frame`] with the [`Statement`], and a checksum.
+//! A statement file is the mark `smt statement 1` with a line feed, one [`Frame`] with the
+//! [`Statement`], and a checksum.
 
 use crate::balances::Balances;
 use crate::error::{ArchiveError, Flaw};
@@ -43,10 +46,16 @@ pub enum Movement {
 impl Movement {
     /// Everything in a body that concerns the key with this address.
     fn all_of(body: &Body, account: Address) -> impl Iterator<Item = Movement> {
-        let is_its =
-            move |signed: &&SignedPayment| signed.payment.payee == account || signed.payment.payer.address() == account;
-        let credits = body.credits.iter().filter(move |credit| credit.payee == account && credit.has_money());
-        let voids = body.voids.iter().filter(move |slot| slot.payer == account).map(|slot| Movement::Void(slot.seq));
+        let is_its = move |signed: &&SignedPayment| {
+            signed.payment.payee == account || signed.payment.payer.address() == account
+        };
+        let credits =
+            body.credits.iter().filter(move |credit| credit.payee == account && credit.has_money());
+        let voids = body
+            .voids
+            .iter()
+            .filter(move |slot| slot.payer == account)
+            .map(|slot| Movement::Void(slot.seq));
         body.payments
             .iter()
             .filter(is_its)
@@ -67,10 +76,13 @@ impl Movement {
         }
     }
 
-    /// What it has added to the balance of `account`, where a payment costs `fee`. Returns `None` if it does not concern that account.
+    /// What it has added to the balance of `account`, where a payment costs `fee`. Returns `None`
+    /// if it does not concern that account.
     fn change(&self, account: Address, fee: Amount) -> Option<i128> {
         match self {
-            Movement::Payment(SignedPayment { payment, .. }) if payment.payer.address() == account => {
+            Movement::Payment(SignedPayment { payment, .. })
+                if payment.payer.address() == account =>
+            {
                 Some(i128::from(payment.amount.0).saturating_add(fee.0.into()).saturating_neg())
             }
             Movement::Payment(SignedPayment { payment, .. }) => {
@@ -93,15 +105,27 @@ impl Movement {
     }
 
     /// Whether `path` leads to it from the history of `cut`.
-    fn is_proven(&self, payer: Address, path: &SlotProof, Cut { header, parts }: &Cut, trust: &Trust) -> bool {
+    fn is_proven(
+        &self,
+        payer: Address,
+        path: &SlotProof,
+        Cut { header, parts }: &Cut,
+        trust: &Trust,
+    ) -> bool {
         match self {
             Movement::Payment(signed) => {
-                trust.checker.check(&signed.payment.payer, &signed.payment.id().0, &signed.signature)
-                    && Record::Payment(signed.clone()).check_path(path, parts, header.epoch).is_ok()
+                trust.checker.check(
+                    &signed.payment.payer,
+                    &signed.payment.id().0,
+                    &signed.signature,
+                ) && Record::Payment(signed.clone()).check_path(path, parts, header.epoch).is_ok()
             }
-            Movement::Credit(credit) => Record::Credit(credit.clone()).check_path(path, parts, header.epoch).is_ok(),
+            Movement::Credit(credit) => {
+                Record::Credit(credit.clone()).check_path(path, parts, header.epoch).is_ok()
+            }
             Movement::Void(seq) => {
-                path.verify(&parts.history, header.epoch, &Slot { payer, seq: *seq }) == Ok(Fate::Void)
+                path.verify(&parts.history, header.epoch, &Slot { payer, seq: *seq })
+                    == Ok(Fate::Void)
             }
         }
     }
@@ -128,7 +152,11 @@ pub struct Boundary {
 }
 
 impl Boundary {
-    fn of(folder: &Folder, balances: &Balances, account: &Address) -> Result<Boundary, ArchiveError> {
+    fn of(
+        folder: &Folder,
+        balances: &Balances,
+        account: &Address,
+    ) -> Result<Boundary, ArchiveError> {
         let (epoch, trie) = (balances.cut().epoch(), balances.trie().map_err(folder.invalid())?);
         Ok(Boundary { epoch, head: folder.head_around(epoch)?, proof: trie.account_proof(account) })
     }
@@ -136,7 +164,8 @@ impl Boundary {
     fn verify(&self, trust: &Trust, account: &Address) -> Result<(&Cut, Account), Flaw> {
         self.head.verify(trust)?;
         let cut = self.head.cut(self.epoch).ok_or(Flaw::Chain(self.epoch))?;
-        let proven = self.proof.verify(&cut.header, account).map_err(|_| Flaw::Accounts(self.epoch))?;
+        let proven =
+            self.proof.verify(&cut.header, account).map_err(|_| Flaw::Accounts(self.epoch))?;
         Ok((cut, proven.account().unwrap_or_default()))
     }
 }
@@ -154,8 +183,9 @@ pub struct Statement {
     pub closing: Boundary,
     /// What has happened in between, by epoch.
     pub lines: Vec<Line>,
-    /// Heads that prove the day of every line. Each day that has lines gets one head for the epoch of its first line, and one for that of its
-    /// last. Times ascend with the epochs, so all lines between the two are of the same day.
+    /// Heads that prove the day of every line. Each day that has lines gets one head for the epoch
+    /// of its first line, and one for that of its last. Times ascend with the epochs, so all lines
+    /// between the two are of the same day.
     pub dates: Vec<Head>,
 }
 
@@ -179,9 +209,11 @@ pub struct ProvenLine<'a> {
     pub epoch: u64,
     /// The beginning of the day of that cut in UTC, in microseconds since 1970.
     pub day_us: u64,
-    /// What it has added to the balance. It is negative for a payment of the account, and then includes the fee.
+    /// What it has added to the balance. It is negative for a payment of the account, and then
+    /// includes the fee.
     pub change: i128,
-    /// The balance after this line and all before it. Payments within one epoch have no order, and those that are received are listed first.
+    /// The balance after this line and all before it. Payments within one epoch have no order, and
+    /// those that are received are listed first.
     pub balance: i128,
 }
 
@@ -192,23 +224,32 @@ fn day_us(cut: &Cut) -> u64 {
 }
 
 impl Statement {
-    /// Makes the statement of a key for the epochs of `span`. It replays the shard from the last checkpoint before them.
+    /// Makes the statement of a key for the epochs of `span`. It replays the shard from the last
+    /// checkpoint before them.
     ///
     /// # Errors
     /// [`ArchiveError`], which is `Missing` if the archive has a gap since that checkpoint.
-    pub fn make(folder: &Folder, account: Address, span: Span, goes_on: GoesOn<'_>) -> Result<Statement, ArchiveError> {
+    pub fn make(
+        folder: &Folder,
+        account: Address,
+        span: Span,
+        goes_on: GoesOn<'_>,
+    ) -> Result<Statement, ArchiveError> {
         folder.require(span)?;
         let invalid = folder.invalid();
         let mut balances = Balances::at(folder, span.first.saturating_sub(1), goes_on)?;
         let opening = Boundary::of(folder, &balances, &account)?;
-        let mut paths = Paths::new(opening.head.history_at(opening.epoch).ok_or(ArchiveError::missing(opening.epoch))?);
+        let mut paths = Paths::new(
+            opening.head.history_at(opening.epoch).ok_or(ArchiveError::missing(opening.epoch))?,
+        );
         let (mut movements, mut days) = (Vec::new(), BTreeMap::new());
         for decided in folder.read(span) {
             let decided = decided?;
             let mut own: Vec<Movement> = Movement::all_of(&decided.body, account).collect();
             own.sort_by_key(|movement| movement.seq_of(account));
             if !own.is_empty() {
-                days.entry(day_us(&decided.cut)).or_insert([decided.cut.epoch(); 2])[1] = decided.cut.epoch();
+                days.entry(day_us(&decided.cut)).or_insert([decided.cut.epoch(); 2])[1] =
+                    decided.cut.epoch();
             }
             paths
                 .add(&decided, own.iter().map(|movement| movement.key(account)))
@@ -220,7 +261,11 @@ impl Statement {
             }
         }
         let paths = paths.finish().ok_or_else(|| invalid(Flaw::Chain(span.last)))?;
-        let lines = movements.into_iter().zip(paths).map(|(movement, path)| Line { movement, path }).collect();
+        let lines = movements
+            .into_iter()
+            .zip(paths)
+            .map(|(movement, path)| Line { movement, path })
+            .collect();
         let head_of = |epoch| {
             folder
                 .segment_of(epoch)?
@@ -228,13 +273,23 @@ impl Statement {
                 .slice(Span { first: epoch, last: epoch })
                 .ok_or(ArchiveError::missing(epoch))
         };
-        let dates =
-            BTreeSet::from_iter(days.into_values().flatten()).into_iter().map(head_of).collect::<Result<_, _>>()?;
+        let dates = BTreeSet::from_iter(days.into_values().flatten())
+            .into_iter()
+            .map(head_of)
+            .collect::<Result<_, _>>()?;
         let closing = Boundary::of(folder, &balances, &account)?;
-        Ok(Statement { genesis: folder.genesis().to_bytes(), account, opening, closing, lines, dates })
+        Ok(Statement {
+            genesis: folder.genesis().to_bytes(),
+            account,
+            opening,
+            closing,
+            lines,
+            dates,
+        })
     }
 
-    /// Verifies that the lines are true and complete. `trust` must come from a genesis whose hash the caller has checked.
+    /// Verifies that the lines are true and complete. `trust` must come from a genesis whose hash
+    /// the caller has checked.
     ///
     /// # Errors
     /// [`Flaw`] naming the first fault.
@@ -243,22 +298,28 @@ impl Statement {
         if account.is_object() || self.opening.epoch > self.closing.epoch {
             return Err(Flaw::Statement("it is not for a key, or it closes before it opens"));
         }
-        // The closing head goes first, because its hand-overs may show that the opening one has the wrong signers.
+        // The closing head goes first, because its hand-overs may show that the opening one has the
+        // wrong signers.
         let closing = self.closing.verify(trust, &account)?;
         let opening = self.opening.verify(trust, &account)?;
         let (days, mut leaves, mut lines) = (self.days(trust)?, BTreeSet::new(), Vec::new());
-        let (mut balance, mut next_seq) = (i128::from(opening.1.balance.0), Some(opening.1.next_seq));
+        let (mut balance, mut next_seq) =
+            (i128::from(opening.1.balance.0), Some(opening.1.next_seq));
         for Line { movement, path } in &self.lines {
             let epoch = path.epoch.0;
-            let is_new = epoch > self.opening.epoch && leaves.insert((epoch, movement.key(account)));
+            let is_new =
+                epoch > self.opening.epoch && leaves.insert((epoch, movement.key(account)));
             if !is_new || !movement.is_proven(account, path, closing.0, trust) {
-                return Err(Flaw::Statement("a line is repeated, or is not in the history between its two cuts"));
+                return Err(Flaw::Statement(
+                    "a line is repeated, or is not in the history between its two cuts",
+                ));
             }
             if let Some(seq) = movement.seq_of(account) {
                 next_seq = seq.next().filter(|_| next_seq == Some(seq));
             }
-            let change =
-                movement.change(account, trust.fee).ok_or(Flaw::Statement("a line belongs to another account"))?;
+            let change = movement
+                .change(account, trust.fee)
+                .ok_or(Flaw::Statement("a line belongs to another account"))?;
             let (earlier, later) = (days.range(..=epoch).next_back(), days.range(epoch..).next());
             let day = earlier.zip(later).filter(|((_, earlier), (_, later))| earlier == later);
             let day_us = *day.ok_or(Flaw::Statement("the date of a line is not proven"))?.0.1;
@@ -281,7 +342,10 @@ impl Statement {
     fn days(&self, trust: &Trust) -> Result<BTreeMap<u64, u64>, Flaw> {
         let day = |head: &Head| {
             head.verify(trust)?;
-            Ok((head.span.first, day_us(head.cut(head.span.first).ok_or(Flaw::Chain(head.span.first))?)))
+            Ok((
+                head.span.first,
+                day_us(head.cut(head.span.first).ok_or(Flaw::Chain(head.span.first))?),
+            ))
         };
         self.dates.iter().map(day).collect()
     }

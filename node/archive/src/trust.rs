@@ -1,10 +1,14 @@
-//! What a reader of an archive trusts: the genesis, and the committees that hand-overs have proven since.
+//! What a reader of an archive trusts: the genesis, and the committees that hand-overs have proven
+//! since.
 
 use crate::error::Flaw;
 use smt_base::lock;
 use smt_consensus::Network;
 use smt_types::header::HeaderSignature;
-use smt_types::{Amount, CachedChecker, Checker, Committee, Epoch, HandOver, ShardAddress, SnapshotHeader, Succession};
+use smt_types::{
+    Amount, CachedChecker, Checker, Committee, Epoch, HandOver, ShardAddress, SnapshotHeader,
+    Succession,
+};
 use std::sync::{Arc, Mutex};
 
 /// The root of trust for one shard.
@@ -14,9 +18,11 @@ pub struct Trust {
     /// The fee of a payment, which the genesis fixes.
     pub fee: Amount,
     first: Arc<Committee>,
-    /// The longest succession seen. No header counts that is signed by a committee which had closed by it.
+    /// The longest succession seen. No header counts that is signed by a committee which had closed
+    /// by it.
     known: Mutex<Succession>,
-    /// The succession of the last verified header. Most segments have the same hand-overs as the one before, so they are verified once.
+    /// The succession of the last verified header. Most segments have the same hand-overs as the
+    /// one before, so they are verified once.
     last: Mutex<Succession>,
     /// Verifies all signatures.
     pub(crate) checker: Box<dyn Checker>,
@@ -59,14 +65,15 @@ impl Trust {
         }
     }
 
-    /// Whether the committee of this header is known to have closed. Its keys may have leaked since, so its signatures prove less than a
-    /// chain of headers that leads to a later committee.
+    /// Whether the committee of this header is known to have closed. Its keys may have leaked
+    /// since, so its signatures prove less than a chain of headers that leads to a later committee.
     #[must_use]
     pub fn has_closed(&self, header: &SnapshotHeader) -> bool {
         lock(&self.known).hand_over_after(header.epoch).is_some()
     }
 
-    /// Verifies that a quorum of the committee of its epoch has signed `header`. `hand_overs` lead from the genesis to that committee.
+    /// Verifies that a quorum of the committee of its epoch has signed `header`. `hand_overs` lead
+    /// from the genesis to that committee.
     ///
     /// # Errors
     /// [`Flaw`] naming the first fault.
@@ -78,11 +85,18 @@ impl Trust {
     ) -> Result<(), Flaw> {
         let mut last = lock(&self.last);
         if !last.hand_overs().eq(hand_overs) {
-            *last = Succession::verify(self.first.clone(), hand_overs, &*self.checker).map_err(Flaw::HandOver)?;
+            *last = Succession::verify(self.first.clone(), hand_overs, &*self.checker)
+                .map_err(Flaw::HandOver)?;
             self.learn(&last);
         }
-        header.check_quorum(signatures, last.newest(), &*self.checker).map_err(Flaw::Certificate)?;
+        header
+            .check_quorum(signatures, last.newest(), &*self.checker)
+            .map_err(Flaw::Certificate)?;
         let Epoch(epoch) = header.epoch;
-        if lock(&self.known).at(header.epoch) == last.newest() { Ok(()) } else { Err(Flaw::OtherCommittee(epoch)) }
+        if lock(&self.known).at(header.epoch) == last.newest() {
+            Ok(())
+        } else {
+            Err(Flaw::OtherCommittee(epoch))
+        }
     }
 }

@@ -15,7 +15,8 @@ use std::time::Duration;
 /// The longest `index.json`.
 const INDEX_BYTES_MAX: usize = 16 << 20;
 
-/// The time limit for connecting, for the beginning of a response, and for the whole of a small file.
+/// The time limit for connecting, for the beginning of a response, and for the whole of a small
+/// file.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// The time limit for a large file. A segment of a busy shard has some hundred megabytes.
@@ -34,7 +35,10 @@ impl Mirror {
     /// # Errors
     /// The rule that the URL breaks.
     pub fn new(url: &str) -> Result<Mirror, &'static str> {
-        let parsed = url.parse::<ureq::http::Uri>().ok().filter(|uri| uri.host().is_some() && uri.query().is_none());
+        let parsed = url
+            .parse::<ureq::http::Uri>()
+            .ok()
+            .filter(|uri| uri.host().is_some() && uri.query().is_none());
         if !parsed.is_some_and(|uri| matches!(uri.scheme_str(), Some("http" | "https"))) {
             return Err("must be the URL of a folder, such as https://example.org/archive");
         }
@@ -53,20 +57,25 @@ impl Mirror {
         self.get_all(&format!("{}/{GENESIS}", self.url), MAX_GENESIS_BYTES, DOWNLOAD_PATIENCE)
     }
 
-    /// The files that it claims to have for a shard. Returns `None` if it does not publish that shard.
+    /// The files that it claims to have for a shard. Returns `None` if it does not publish that
+    /// shard.
     ///
     /// # Errors
     /// [`ArchiveError::Fetch`], [`ArchiveError::Invalid`].
     pub fn listing(&self, shard: ShardAddress) -> Result<Option<Listing>, ArchiveError> {
         let url = self.url_of(shard, INDEX);
         let bytes = match self.get_all(&url, INDEX_BYTES_MAX, PATIENCE) {
-            Err(ArchiveError::Fetch { source, .. }) if source.kind() == io::ErrorKind::NotFound => return Ok(None),
+            Err(ArchiveError::Fetch { source, .. }) if source.kind() == io::ErrorKind::NotFound => {
+                return Ok(None);
+            }
             bytes => bytes?,
         };
         let listing = serde_json::from_slice(&bytes)
             .ok()
             .filter(|listing: &Listing| listing.pieces.iter().all(|piece| piece.fits_window()));
-        listing.map(Some).ok_or_else(|| ArchiveError::invalid(url)(Flaw::Malformed("it is no list of segments")))
+        listing
+            .map(Some)
+            .ok_or_else(|| ArchiveError::invalid(url)(Flaw::Malformed("it is no list of segments")))
     }
 
     /// Copies one segment into `folder`. `accept` may refuse it by its head.
@@ -81,8 +90,15 @@ impl Mirror {
         accept: impl FnOnce(&Head) -> Result<(), Flaw>,
     ) -> Result<Span, ArchiveError> {
         let url = self.url_of(folder.trust().shard(), &segment_name(span));
-        let accept = |head: &Head| if head.span == span { accept(head) } else { Err(Flaw::OtherSpan(head.span)) };
-        folder.copy(&mut io::BufReader::new(self.get(&url, DOWNLOAD_PATIENCE)?), &url, goes_on, accept)
+        let accept = |head: &Head| {
+            if head.span == span { accept(head) } else { Err(Flaw::OtherSpan(head.span)) }
+        };
+        folder.copy(
+            &mut io::BufReader::new(self.get(&url, DOWNLOAD_PATIENCE)?),
+            &url,
+            goes_on,
+            accept,
+        )
     }
 
     /// Copies one checkpoint into `folder`, which must have the cut of its epoch.
@@ -90,20 +106,29 @@ impl Mirror {
     /// # Errors
     /// [`ArchiveError`]. The folder is unchanged then.
     pub fn copy_checkpoint(&self, folder: &Folder, epoch: u64) -> Result<(), ArchiveError> {
-        let (cut, url) = (folder.cut(epoch)?, self.url_of(folder.trust().shard(), &checkpoint_name(epoch)));
-        Balances::read(&mut self.get(&url, DOWNLOAD_PATIENCE)?, cut).map_err(ArchiveError::fetch(&url))?.save(folder)
+        let (cut, url) =
+            (folder.cut(epoch)?, self.url_of(folder.trust().shard(), &checkpoint_name(epoch)));
+        Balances::read(&mut self.get(&url, DOWNLOAD_PATIENCE)?, cut)
+            .map_err(ArchiveError::fetch(&url))?
+            .save(folder)
     }
 
     fn url_of(&self, shard: ShardAddress, name: &str) -> String {
         format!("{}/{shard}/{name}", self.url)
     }
 
-    fn get_all(&self, url: &str, bytes_max: usize, patience: Duration) -> Result<Vec<u8>, ArchiveError> {
+    fn get_all(
+        &self,
+        url: &str,
+        bytes_max: usize,
+        patience: Duration,
+    ) -> Result<Vec<u8>, ArchiveError> {
         read_from(self.get(url, patience)?, bytes_max).map_err(ArchiveError::fetch(url))
     }
 
     fn get(&self, url: &str, patience: Duration) -> Result<impl Read + use<>, ArchiveError> {
-        let response = self.agent.get(url).config().timeout_recv_body(Some(patience)).build().call();
+        let response =
+            self.agent.get(url).config().timeout_recv_body(Some(patience)).build().call();
         let response = response.map_err(|error| match error {
             // Object stores answer 403 for a file that does not exist.
             ureq::Error::StatusCode(403 | 404) => io::Error::new(io::ErrorKind::NotFound, error),

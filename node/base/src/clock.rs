@@ -6,8 +6,9 @@
 //! | is set back by up to 10 s | runs at half speed until the two agree |
 //! | is set back further | does the same, until the command has stopped its replicas and called [`set_back`] |
 //!
-//! A replica's timers and stamps assume that time does not go back, so it has to be rebuilt from its store. That interrupts its clients, so
-//! the small steps that NTP, leap seconds and virtual machines make do not cause it.
+//! A replica's timers and stamps assume that time does not go back, so it has to be rebuilt from
+//! its store. That interrupts its clients, so the small steps that NTP, leap seconds and virtual
+//! machines make do not cause it.
 
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -19,7 +20,8 @@ const LEAD_US_MAX: u64 = 10_000_000;
 /// When the clock was first read.
 static FIRST_READ: LazyLock<Instant> = LazyLock::new(Instant::now);
 
-/// The clock shows this time plus half of the monotonic time since [`FIRST_READ`], in microseconds since 1970.
+/// The clock shows this time plus half of the monotonic time since [`FIRST_READ`], in microseconds
+/// since 1970.
 static BASE_US: AtomicU64 = AtomicU64::new(0);
 
 /// A node's access to the process's clock.
@@ -51,11 +53,13 @@ impl Clock {
 /// Now, in microseconds since 1970.
 #[must_use]
 pub fn now_us() -> u64 {
-    // The system clock is read first, so that a pause between the two readings cannot put this clock ahead of it.
+    // The system clock is read first, so that a pause between the two readings cannot put this
+    // clock ahead of it.
     follow(&BASE_US, system_us(), u64::try_from(FIRST_READ.elapsed().as_micros()).unwrap_or(0))
 }
 
-/// Whether the system clock has been set back so far that the replicas should stop for [`set_back`].
+/// Whether the system clock has been set back so far that the replicas should stop for
+/// [`set_back`].
 #[must_use]
 pub fn is_far_ahead() -> bool {
     now_us().saturating_sub(system_us()) > LEAD_US_MAX
@@ -66,7 +70,8 @@ pub fn set_back() {
     let seconds = now_us().saturating_sub(system_us()) / 1_000_000;
     tracing::warn!(
         seconds,
-        "the system clock was set back, so the node reopens its store and continues with the new time"
+        "the system clock was set back, so the node reopens its store and continues with the new \
+         time"
     );
     BASE_US.store(0, Ordering::Relaxed);
 }

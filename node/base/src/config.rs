@@ -1,12 +1,15 @@
-//! Settings of a command from defaults, a TOML file, `SMT_*` environment variables and flags; later ones win.
+//! Settings of a command from defaults, a TOML file, `SMT_*` environment variables and flags; later
+//! ones win.
 //!
-//! Unknown keys in a file are errors. Each value knows its source, which errors, `smt-node config show --origin` and `smt-node
-//! dev --print-config` show. A key's variable is its path in upper case with underscores and the prefix `SMT_`:
-//! `SMT_EPOCH_MS`, `SMT_RPC_BATCH_CALLS_MAX`. There, commas separate the items of a list, and an empty variable counts
-//! as unset.
+//! Unknown keys in a file are errors. Each value knows its source, which errors,
+//! `smt-node config show --origin` and `smt-node dev --print-config` show. A key's variable is its
+//! path in upper case with underscores and the prefix `SMT_`: `SMT_EPOCH_MS`,
+//! `SMT_RPC_BATCH_CALLS_MAX`. There, commas separate the items of a list, and an empty variable
+//! counts as unset.
 //!
-//! The environment is shared with other commands and programs. So an unknown variable is an error only if it is probably a mistyped
-//! setting of this command. Others are [ignored](Layered::ignored).
+//! The environment is shared with other commands and programs. So an unknown variable is an error
+//! only if it is probably a mistyped setting of this command. Others are
+//! [ignored](Layered::ignored).
 
 use crate::durable::MOUNTED_SECRETS;
 use crate::host::{is_host, is_origin, network};
@@ -148,7 +151,8 @@ pub struct Layered<S> {
 }
 
 impl<S: Settings> Layered<S> {
-    /// Combines `file` (if given), `variables` (of which only `SMT_*` count) and `flags` as (flag, key path, value).
+    /// Combines `file` (if given), `variables` (of which only `SMT_*` count) and `flags` as (flag,
+    /// key path, value).
     ///
     /// # Errors
     /// [`ConfigError`] with the key and its source.
@@ -171,9 +175,17 @@ impl<S: Settings> Layered<S> {
         }
         let settings = figment.extract::<S>().map_err(refused)?;
         let layered = Layered { settings, figment, ignored };
-        let broken =
-            |Broken { key, value, rule }| ConfigError::Value { origin: layered.origin(&key), key, value, rule };
-        layered.settings.check().and_then(|()| check_endpoint(&layered.settings)).map_err(broken)?;
+        let broken = |Broken { key, value, rule }| ConfigError::Value {
+            origin: layered.origin(&key),
+            key,
+            value,
+            rule,
+        };
+        layered
+            .settings
+            .check()
+            .and_then(|()| check_endpoint(&layered.settings))
+            .map_err(broken)?;
         Ok(layered)
     }
 
@@ -229,7 +241,8 @@ impl<S: Settings> Layered<S> {
 /// Whether a text can be an item of a list.
 type IsRight = fn(&str) -> bool;
 
-/// Lists in the table `rpc` with a rule for each item. An invalid item would never match, and nobody would notice.
+/// Lists in the table `rpc` with a rule for each item. An invalid item would never match, and
+/// nobody would notice.
 const ENDPOINT_LISTS: [(&str, IsRight, &str); 4] = [
     (
         "rpc.allowed_hosts",
@@ -241,11 +254,20 @@ const ENDPOINT_LISTS: [(&str, IsRight, &str); 4] = [
         |text| text == "*" || is_origin(text),
         "expected origins as browsers send them, without a path or a default port, such as https://wallet.example.com, or * for all",
     ),
-    ("rpc.proxies", |text| network(text).is_some(), "expected addresses or networks, such as 10.0.0.1 or 10.0.0.0/8"),
-    ("rpc.exempt", |text| network(text).is_some(), "expected addresses or networks, such as 10.0.0.1 or 10.0.0.0/8"),
+    (
+        "rpc.proxies",
+        |text| network(text).is_some(),
+        "expected addresses or networks, such as 10.0.0.1 or 10.0.0.0/8",
+    ),
+    (
+        "rpc.exempt",
+        |text| network(text).is_some(),
+        "expected addresses or networks, such as 10.0.0.1 or 10.0.0.0/8",
+    ),
 ];
 
-/// Checks the limits in the table `rpc`. A rate of 0 means no limit; every other limit must be positive.
+/// Checks the limits in the table `rpc`. A rate of 0 means no limit; every other limit must be
+/// positive.
 fn check_endpoint<S: Settings>(settings: &S) -> Result<(), Broken> {
     let may_be_zero = ["rpc.rate_per_s", "rpc.rate_burst_ms"];
     for (path, value) in flat(settings).into_iter().filter(|(path, _)| path.starts_with("rpc.")) {
@@ -253,7 +275,8 @@ fn check_endpoint<S: Settings>(settings: &S) -> Result<(), Broken> {
             return Err(Broken::new(&path, 0, "must be 1 or more"));
         }
         for (_, is_right, rule) in ENDPOINT_LISTS.iter().filter(|(list, _, _)| *list == path) {
-            let mut items = value.as_array().into_iter().flatten().filter_map(serde_json::Value::as_str);
+            let mut items =
+                value.as_array().into_iter().flatten().filter_map(serde_json::Value::as_str);
             if let Some(item) = items.find(|item| !is_right(item)) {
                 return Err(Broken::new(&path, format!("{item:?}"), *rule));
             }
@@ -271,7 +294,9 @@ pub fn flat<S: Serialize>(settings: &S) -> Vec<(String, serde_json::Value)> {
         for (name, value) in fields {
             match value {
                 serde_json::Value::Object(inner) => {
-                    found.extend(inner.into_iter().map(|(field, value)| (format!("{name}.{field}"), value)));
+                    found.extend(
+                        inner.into_iter().map(|(field, value)| (format!("{name}.{field}"), value)),
+                    );
                 }
                 value => found.push((name, value)),
             }
@@ -285,13 +310,17 @@ fn keys<S: Settings>() -> BTreeMap<String, serde_json::Value> {
     flat(&S::default()).into_iter().collect()
 }
 
-fn read_file(file: &Path, known: &BTreeMap<String, serde_json::Value>) -> Result<Layer, ConfigError> {
+fn read_file(
+    file: &Path,
+    known: &BTreeMap<String, serde_json::Value>,
+) -> Result<Layer, ConfigError> {
     use std::io::Read as _;
     let failed = |source| ConfigError::Read { file: file.to_owned(), source };
     let syntax = |detail: String| ConfigError::Syntax { file: file.to_owned(), detail };
     let mut bytes = Vec::new();
     let opened = std::fs::File::open(file).map_err(failed)?;
-    let length = opened.take(FILE_BYTES_MAX.saturating_add(1)).read_to_end(&mut bytes).map_err(failed)?;
+    let length =
+        opened.take(FILE_BYTES_MAX.saturating_add(1)).read_to_end(&mut bytes).map_err(failed)?;
     if u64::try_from(length).unwrap_or(u64::MAX) > FILE_BYTES_MAX {
         return Err(ConfigError::TooLong { file: file.to_owned() });
     }
@@ -300,10 +329,14 @@ fn read_file(file: &Path, known: &BTreeMap<String, serde_json::Value>) -> Result
     let origin = format!("file {}", file.display());
     for (name, value) in &table {
         let paths: Vec<String> = match value {
-            toml::Value::Table(inner) => inner.keys().map(|field| format!("{name}.{field}")).collect(),
+            toml::Value::Table(inner) => {
+                inner.keys().map(|field| format!("{name}.{field}")).collect()
+            }
             _ => vec![name.clone()],
         };
-        let is_table = |name: &str| known.keys().any(|key| key.split_once('.').is_some_and(|(table, _)| table == name));
+        let is_table = |name: &str| {
+            known.keys().any(|key| key.split_once('.').is_some_and(|(table, _)| table == name))
+        };
         let stray = match value {
             // Report an unknown table by its own name.
             toml::Value::Table(_) if !is_table(name) => Some(name.clone()),
@@ -312,7 +345,12 @@ fn read_file(file: &Path, known: &BTreeMap<String, serde_json::Value>) -> Result
         };
         if let Some(key) = stray {
             let meant = meant(&key, known.keys());
-            return Err(ConfigError::UnknownKey { key, origin, known: known.keys().cloned().collect(), meant });
+            return Err(ConfigError::UnknownKey {
+                key,
+                origin,
+                known: known.keys().cloned().collect(),
+                meant,
+            });
         }
     }
     let values = Value::serialize(&table).map_err(|error| syntax(error.to_string()))?;
@@ -321,7 +359,8 @@ fn read_file(file: &Path, known: &BTreeMap<String, serde_json::Value>) -> Result
     Ok(Layer { origin, values })
 }
 
-/// Whether a setting is a number of bytes. It then takes a size such as `12GiB` too, from every source.
+/// Whether a setting is a number of bytes. It then takes a size such as `12GiB` too, from every
+/// source.
 fn is_size(key: &str) -> bool {
     key.contains("bytes")
 }
@@ -333,7 +372,12 @@ fn parse_sizes(table: &mut Dict, origin: &str) -> Result<(), ConfigError> {
             Value::Dict(_, inner) => parse_sizes(inner, origin)?,
             Value::String(_, text) if is_size(key) => {
                 let (key, shown, origin) = (key.clone(), format!("{text:?}"), origin.to_owned());
-                let refused = |rule: &str| ConfigError::Value { key, value: shown, origin, rule: rule.to_owned() };
+                let refused = |rule: &str| ConfigError::Value {
+                    key,
+                    value: shown,
+                    origin,
+                    rule: rule.to_owned(),
+                };
                 *value = Value::from(crate::text::size(text).map_err(refused)?);
             }
             _ => {}
@@ -353,7 +397,11 @@ fn read_variables(
     for (name, text) in variables {
         let name = name.to_string_lossy().into_owned();
         let is_other = OTHER_VARIABLES.contains(&name.as_str());
-        if !name.starts_with(PREFIX) || is_other || text.is_empty() || is_service(&name, &text.to_string_lossy()) {
+        if !name.starts_with(PREFIX)
+            || is_other
+            || text.is_empty()
+            || is_service(&name, &text.to_string_lossy())
+        {
             continue;
         }
         let Some((path, example)) = names.get(&name) else {
@@ -361,7 +409,12 @@ fn read_variables(
             let known: Vec<String> = names.keys().cloned().chain(others).collect();
             let meant = meant(&name, &known);
             if meant.is_some() {
-                return Err(ConfigError::UnknownKey { key: name, origin: "the environment".to_owned(), known, meant });
+                return Err(ConfigError::UnknownKey {
+                    key: name,
+                    origin: "the environment".to_owned(),
+                    known,
+                    meant,
+                });
             }
             ignored.push(name);
             continue;
@@ -374,10 +427,12 @@ fn read_variables(
         };
         let text = text.to_str().ok_or_else(|| refuse("must be UTF-8"))?;
         let value = match example {
-            serde_json::Value::Number(_) if is_size(path) => Value::from(crate::text::size(text).map_err(refuse)?),
-            serde_json::Value::Number(_) => {
-                Value::from(text.parse::<u64>().map_err(|_| refuse("must be a whole number, 0 or more"))?)
+            serde_json::Value::Number(_) if is_size(path) => {
+                Value::from(crate::text::size(text).map_err(refuse)?)
             }
+            serde_json::Value::Number(_) => Value::from(
+                text.parse::<u64>().map_err(|_| refuse("must be a whole number, 0 or more"))?,
+            ),
             serde_json::Value::Bool(_) => {
                 Value::from(text.parse::<bool>().map_err(|_| refuse("must be true or false"))?)
             }
@@ -392,21 +447,31 @@ fn read_variables(
     Ok((layers, ignored))
 }
 
-/// The known key or variable that `name` is probably a slip for. Apart from case and separators, it differs by one letter, or by two in a
-/// long name. Or it lacks the unit at the end, or has a command's name in front.
+/// The known key or variable that `name` is probably a slip for. Apart from case and separators, it
+/// differs by one letter, or by two in a long name. Or it lacks the unit at the end, or has a
+/// command's name in front.
 fn meant<'a>(name: &str, known: impl IntoIterator<Item = &'a String>) -> Option<String> {
     /// Letters from which a name is long.
     const LONG: usize = 8;
-    let letters = |name: &str| name.strip_prefix(PREFIX).unwrap_or(name).replace(['_', '.', '-'], "").to_uppercase();
+    let letters = |name: &str| {
+        name.strip_prefix(PREFIX).unwrap_or(name).replace(['_', '.', '-'], "").to_uppercase()
+    };
     let name = letters(name);
     let slips = |known: &String| {
         let known = letters(known);
-        let lacks_unit = known.strip_prefix(&name).is_some_and(|rest| ["MS", "MIB", "MAX"].contains(&rest));
-        let has_command = name.strip_suffix(&known).is_some_and(|rest| ["DEV", "RUN", "JOIN", "NODE"].contains(&rest));
+        let lacks_unit =
+            known.strip_prefix(&name).is_some_and(|rest| ["MS", "MIB", "MAX"].contains(&rest));
+        let has_command = name
+            .strip_suffix(&known)
+            .is_some_and(|rest| ["DEV", "RUN", "JOIN", "NODE"].contains(&rest));
         let slips = if lacks_unit || has_command { 1 } else { strsim::osa_distance(&name, &known) };
         (slips <= if known.len() < LONG { 1 } else { 2 }).then_some(slips)
     };
-    known.into_iter().filter_map(|known| Some((slips(known)?, known))).min().map(|(_, known)| known.clone())
+    known
+        .into_iter()
+        .filter_map(|known| Some((slips(known)?, known)))
+        .min()
+        .map(|(_, known)| known.clone())
 }
 
 /// The variables of all settings of a command.
@@ -415,9 +480,9 @@ pub fn variables<S: Settings>() -> Vec<String> {
     keys::<S>().keys().map(|path| variable(path)).collect()
 }
 
-/// Whether this is a variable that Kubernetes or Docker sets for a service. For `smt-node` those are
-/// `SMT_NODE_SERVICE_HOST`, `SMT_NODE_SERVICE_PORT` (also with the port's name), `SMT_NODE_PORT` and
-/// `SMT_NODE_PORT_9400_TCP` (also with `_ADDR`, `_PORT`, `_PROTO`).
+/// Whether this is a variable that Kubernetes or Docker sets for a service. For `smt-node` those
+/// are `SMT_NODE_SERVICE_HOST`, `SMT_NODE_SERVICE_PORT` (also with the port's name),
+/// `SMT_NODE_PORT` and `SMT_NODE_PORT_9400_TCP` (also with `_ADDR`, `_PORT`, `_PROTO`).
 fn is_service(name: &str, value: &str) -> bool {
     let is_link = ["tcp://", "udp://", "sctp://"].iter().any(|scheme| value.starts_with(scheme));
     let of_port = name.rsplit_once("_PORT_").is_some_and(|(_, rest)| {
@@ -443,11 +508,14 @@ pub fn variable(path: &str) -> String {
 
 /// The first type error, with its source.
 fn refused(error: figment::Error) -> ConfigError {
-    let origin =
-        error.metadata.as_ref().map_or_else(|| "the settings".to_owned(), |metadata| metadata.name.to_string());
+    let origin = error
+        .metadata
+        .as_ref()
+        .map_or_else(|| "the settings".to_owned(), |metadata| metadata.name.to_string());
     let key = error.path.join(".");
     let (value, rule) = match &error.kind {
-        figment::error::Kind::InvalidType(found, wanted) | figment::error::Kind::InvalidValue(found, wanted) => {
+        figment::error::Kind::InvalidType(found, wanted)
+        | figment::error::Kind::InvalidValue(found, wanted) => {
             (found.to_string(), format!("must be {wanted}"))
         }
         other => ("refused".to_owned(), other.to_string()),

@@ -1,8 +1,9 @@
 //! Writes files that survive a power cut, completely or not at all.
 //!
-//! A file is written under a temporary name in the same directory, synced and renamed; then the directory is synced.
-//! [`create`] uses a hard link, which fails if the name exists, so two processes never overwrite each other.
-//! [`replace`] uses a rename. A crash leaves at most a temporary file, which [`sweep`] removes.
+//! A file is written under a temporary name in the same directory, synced and renamed; then the
+//! directory is synced. [`create`] uses a hard link, which fails if the name exists, so two
+//! processes never overwrite each other. [`replace`] uses a rename. A crash leaves at most a
+//! temporary file, which [`sweep`] removes.
 
 use crash::step;
 use std::fs::{self, DirBuilder, File, OpenOptions};
@@ -16,7 +17,8 @@ pub const TEMPORARY: &str = ".tmp-";
 /// Mode of written files: only the owner can read and write.
 const FILE_MODE: u32 = 0o600;
 
-/// Creates `path` and its missing parents, accessible only to the owner, and syncs the parent directory.
+/// Creates `path` and its missing parents, accessible only to the owner, and syncs the parent
+/// directory.
 ///
 /// # Errors
 /// An error of the file system.
@@ -34,7 +36,8 @@ pub fn make_dir(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Like [`make_dir`], for a directory that a service uses, such as that of its state or its archive.
+/// Like [`make_dir`], for a directory that a service uses, such as that of its state or its
+/// archive.
 ///
 /// # Errors
 /// Also those of [`check_owner`].
@@ -42,24 +45,29 @@ pub fn make_own_dir(path: &Path) -> io::Result<()> {
     make_dir(path).and_then(|()| check_owner(path))
 }
 
-/// Gives a file that root has written to the owner of its directory, so that the service which runs as that user can use it.
+/// Gives a file that root has written to the owner of its directory, so that the service which runs
+/// as that user can use it.
 ///
 /// # Errors
 /// An error of the file system.
 pub fn give_to_owner(file: &Path) -> io::Result<()> {
-    let owner = rustix::process::geteuid().is_root().then(|| fs::metadata(parent_of(file))).transpose()?;
+    let owner =
+        rustix::process::geteuid().is_root().then(|| fs::metadata(parent_of(file))).transpose()?;
     std::os::unix::fs::lchown(file, owner.map(|dir| dir.uid()), None)
 }
 
-/// Refuses to let root change the directory of another user, who could no longer use the files that root has written.
+/// Refuses to let root change the directory of another user, who could no longer use the files that
+/// root has written.
 ///
 /// # Errors
-/// [`ErrorKind::PermissionDenied`], with the command that would work. A directory that does not exist is no error.
+/// [`ErrorKind::PermissionDenied`], with the command that would work. A directory that does not
+/// exist is no error.
 pub fn check_owner(dir: &Path) -> io::Result<()> {
     match fs::metadata(dir).map(|metadata| metadata.uid()) {
         Ok(owner) if owner != 0 && rustix::process::geteuid().is_root() => {
             let text = format!(
-                "it belongs to user {owner}, who could not use the files that root writes. Run this command as that user: `sudo -u '#{owner}' smt-node …`"
+                "it belongs to user {owner}, who could not use the files that root writes. Run \
+                 this command as that user: `sudo -u '#{owner}' smt-node …`"
             );
             Err(io::Error::new(ErrorKind::PermissionDenied, text))
         }
@@ -83,7 +91,8 @@ pub fn create(path: &Path, bytes: &[u8]) -> io::Result<()> {
     step(Step::Synced)
 }
 
-/// Like [`create`], but a power cut may damage the file. For thousands of files that can be made again.
+/// Like [`create`], but a power cut may damage the file. For thousands of files that can be made
+/// again.
 ///
 /// # Errors
 /// An error of the file system.
@@ -133,25 +142,26 @@ pub fn read_from(source: impl Read, max: usize) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// If this variable is `true`, secret files may be readable by others. Containers mount them read-only with such modes,
-/// so that `chmod` is no remedy.
+/// If this variable is `true`, secret files may be readable by others. Containers mount them
+/// read-only with such modes, so that `chmod` is no remedy.
 pub const MOUNTED_SECRETS: &str = "SMT_MOUNTED_SECRETS";
 
-/// The permission bits of a file or directory for others than the owner; 0 for pipes and terminals. With
-/// [`MOUNTED_SECRETS`], read permission is ignored.
+/// The permission bits of a file or directory for others than the owner; 0 for pipes and terminals.
+/// With [`MOUNTED_SECRETS`], read permission is ignored.
 ///
 /// # Errors
 /// An error of the file system.
 pub fn foreign_mode(path: &Path) -> io::Result<u32> {
     let metadata = fs::metadata(path)?;
     let kept = metadata.is_file() || metadata.is_dir();
-    let is_mounted =
-        metadata.is_file() && std::env::var_os(MOUNTED_SECRETS).is_some_and(|value| value == "true" || value == "1");
+    let is_mounted = metadata.is_file()
+        && std::env::var_os(MOUNTED_SECRETS).is_some_and(|value| value == "true" || value == "1");
     let foreign = if is_mounted { 0o033 } else { 0o077 };
     Ok(if kept { metadata.mode() & foreign } else { 0 })
 }
 
-/// Removes temporary files left by crashes. The caller holds the directory's lock, so nobody is writing.
+/// Removes temporary files left by crashes. The caller holds the directory's lock, so nobody is
+/// writing.
 ///
 /// # Errors
 /// An error of the file system.
@@ -176,7 +186,8 @@ fn write_temporary(path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
     let mut nonce = [0u8; 8];
     getrandom::fill(&mut nonce).map_err(io::Error::other)?;
     let temporary = parent_of(path).join(format!("{TEMPORARY}{}", hex::encode(nonce)));
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(FILE_MODE).open(&temporary)?;
+    let mut file =
+        OpenOptions::new().write(true).create_new(true).mode(FILE_MODE).open(&temporary)?;
     step(Step::Opened)?;
     let (first, rest) = bytes.split_at(bytes.len() / 2);
     file.write_all(first)?;

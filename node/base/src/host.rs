@@ -7,11 +7,12 @@ use std::net::{IpAddr, SocketAddr};
 /// Whether a text is a possible name in `Host`.
 #[must_use]
 pub fn is_host(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte))
+    !text.is_empty()
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte))
 }
 
-/// Whether a text is a possible `Origin`, such as `https://wallet.example`. It has a port only if that is not the
-/// scheme's default.
+/// Whether a text is a possible `Origin`, such as `https://wallet.example`. It has a port only if
+/// that is not the scheme's default.
 #[must_use]
 pub fn is_origin(text: &str) -> bool {
     let Some((scheme, host)) = text.split_once("://") else { return text == "null" };
@@ -31,8 +32,16 @@ pub fn is_origin(text: &str) -> bool {
 #[must_use]
 pub fn without_port(host: &str) -> &str {
     match host.rsplit_once(':') {
-        Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) && !name.contains(':') => name,
-        Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) && name.ends_with(']') => name,
+        Some((name, port))
+            if port.bytes().all(|byte| byte.is_ascii_digit()) && !name.contains(':') =>
+        {
+            name
+        }
+        Some((name, port))
+            if port.bytes().all(|byte| byte.is_ascii_digit()) && name.ends_with(']') =>
+        {
+            name
+        }
         _ => host,
     }
 }
@@ -43,20 +52,28 @@ pub fn network(text: &str) -> Option<IpNet> {
     text.parse::<IpNet>().ok().or_else(|| text.parse::<IpAddr>().ok().map(IpNet::from))
 }
 
-/// The networks that limits count a client in, from the narrowest to the widest, each with the multiple of a client's limit that it gets.
+/// The networks that limits count a client in, from the narrowest to the widest, each with the
+/// multiple of a client's limit that it gets.
 ///
-/// An IPv4 address is a client. With IPv6, a /64 is usually one machine, a /56 a household, and a /48 a site. Anybody can get a /48, so
-/// the wider networks are bounded too. Their limits are higher, so that one machine cannot lock out its neighbours.
+/// An IPv4 address is a client. With IPv6, a /64 is usually one machine, a /56 a household, and a
+/// /48 a site. Anybody can get a /48, so the wider networks are bounded too. Their limits are
+/// higher, so that one machine cannot lock out its neighbours.
 pub fn client_networks(ip: IpAddr) -> impl DoubleEndedIterator<Item = (IpNet, u32)> + Clone {
     let ip = ip.to_canonical();
     let levels: &[(u8, u32)] = if ip.is_ipv4() { &[(32, 1)] } else { &[(64, 1), (56, 2), (48, 4)] };
-    levels.iter().filter_map(move |&(bits, multiple)| Some((IpNet::new(ip, bits).ok()?.trunc(), multiple)))
+    levels
+        .iter()
+        .filter_map(move |&(bits, multiple)| Some((IpNet::new(ip, bits).ok()?.trunc(), multiple)))
 }
 
 /// A client's network as people write it: a single address has no prefix length.
 #[must_use]
 pub fn network_name(network: IpNet) -> String {
-    if network.prefix_len() == network.max_prefix_len() { network.addr().to_string() } else { network.to_string() }
+    if network.prefix_len() == network.max_prefix_len() {
+        network.addr().to_string()
+    } else {
+        network.to_string()
+    }
 }
 
 /// `/ip4/…/tcp/…` of an address.
@@ -64,16 +81,20 @@ pub fn network_name(network: IpNet) -> String {
 pub fn multiaddr(addr: SocketAddr) -> Multiaddr {
     let family = if addr.is_ipv4() { "ip4" } else { "ip6" };
     // An IP address and a port are always valid in a multiaddr.
-    format!("/{family}/{}/tcp/{}", addr.ip(), addr.port()).parse().unwrap_or_else(|_| Multiaddr::empty())
+    format!("/{family}/{}/tcp/{}", addr.ip(), addr.port())
+        .parse()
+        .unwrap_or_else(|_| Multiaddr::empty())
 }
 
 /// Parses `/ip4/…/tcp/…` or `/ip6/…/tcp/…`, the only forms the swarm uses.
 #[must_use]
 pub fn socket_addr(multiaddr: &str) -> Option<SocketAddr> {
     let mut parts = multiaddr.split('/');
-    let (before, family, ip, tcp, port) = (parts.next()?, parts.next()?, parts.next()?, parts.next()?, parts.next()?);
+    let (before, family, ip, tcp, port) =
+        (parts.next()?, parts.next()?, parts.next()?, parts.next()?, parts.next()?);
     let ip: IpAddr = ip.parse().ok()?;
-    let fits = before.is_empty() && tcp == "tcp" && family == if ip.is_ipv4() { "ip4" } else { "ip6" };
+    let fits =
+        before.is_empty() && tcp == "tcp" && family == if ip.is_ipv4() { "ip4" } else { "ip6" };
     (fits && parts.next().is_none()).then_some(SocketAddr::new(ip, port.parse().ok()?))
 }
 
@@ -107,7 +128,10 @@ impl Named<'_> {
 /// Whether a text is the multiaddr of a machine, by address or name, with a port to dial.
 #[must_use]
 pub fn is_place(text: &str) -> bool {
-    socket_addr(text).map(|addr| addr.port()).or_else(|| Some(Named::read(text)?.port)).is_some_and(|port| port != 0)
+    socket_addr(text)
+        .map(|addr| addr.port())
+        .or_else(|| Some(Named::read(text)?.port))
+        .is_some_and(|port| port != 0)
 }
 
 #[cfg(test)]
@@ -116,12 +140,23 @@ mod tests {
 
     #[test]
     fn places_are_addresses_or_names_with_a_port() {
-        for good in ["/ip4/10.0.0.1/tcp/1", "/dns4/node.example.com/tcp/9400", "/dns/smt-0.smt/tcp/1", "/dns6/x/tcp/1"]
-        {
+        for good in [
+            "/ip4/10.0.0.1/tcp/1",
+            "/dns4/node.example.com/tcp/9400",
+            "/dns/smt-0.smt/tcp/1",
+            "/dns6/x/tcp/1",
+        ] {
             assert!(is_place(good), "{good}");
         }
-        for bad in ["/dns4/x/tcp/0", "/dns4//tcp/1", "/dns5/x/tcp/1", "/dns4/x/udp/1", "/dns4/x/tcp/1/p2p/y", "x:1", ""]
-        {
+        for bad in [
+            "/dns4/x/tcp/0",
+            "/dns4//tcp/1",
+            "/dns5/x/tcp/1",
+            "/dns4/x/udp/1",
+            "/dns4/x/tcp/1/p2p/y",
+            "x:1",
+            "",
+        ] {
             assert!(!is_place(bad), "{bad}");
         }
     }

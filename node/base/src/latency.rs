@@ -3,8 +3,23 @@
 use std::time::Duration;
 
 /// The upper bounds of the buckets, in seconds. The last bucket takes all longer durations.
-pub const BOUNDS_S: [f64; 15] =
-    [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, f64::INFINITY];
+pub const BOUNDS_S: [f64; 15] = [
+    0.0005,
+    0.001,
+    0.0025,
+    0.005,
+    0.01,
+    0.025,
+    0.05,
+    0.1,
+    0.25,
+    0.5,
+    1.0,
+    2.5,
+    5.0,
+    10.0,
+    f64::INFINITY,
+];
 
 /// How long something has taken, each time since the process started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -1,8 +1,8 @@
-//! The log on standard error: text on a terminal, otherwise one JSON object per line. Its filter can be changed while
-//! the process runs.
+//! The log on standard error: text on a terminal, otherwise one JSON object per line. Its filter
+//! can be changed while the process runs.
 //!
-//! A node must go on even if nobody reads its log. So after [`detach`], a thread of its own writes the lines, and those that do not fit
-//! into its queue are dropped and counted.
+//! A node must go on even if nobody reads its log. So after [`detach`], a thread of its own writes
+//! the lines, and those that do not fit into its queue are dropped and counted.
 
 use crate::output::{escaped, one_line};
 use std::io::{self, IsTerminal, Write};
@@ -103,7 +103,9 @@ pub(crate) struct Stderr;
 
 impl Write for Stderr {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        let Some(queue) = QUEUE.get() else { return io::stderr().write_all(line).map(|()| line.len()) };
+        let Some(queue) = QUEUE.get() else {
+            return io::stderr().write_all(line).map(|()| line.len());
+        };
         QUEUED.fetch_add(1, Ordering::Relaxed);
         if queue.try_send(line.to_vec()).is_err() {
             QUEUED.fetch_sub(1, Ordering::Relaxed);
@@ -153,8 +155,8 @@ where
 }
 
 fn parse(filter: &str) -> Result<EnvFilter, ParseError> {
-    // gossipsub warns whenever several replicas publish the same header, which is normal. The others write a line for
-    // each stream or frame in excess, so any peer could fill the disk.
+    // gossipsub warns whenever several replicas publish the same header, which is normal. The
+    // others write a line for each stream or frame in excess, so any peer could fill the disk.
     let quiet = if filter.contains("libp2p") {
         ""
     } else {
@@ -167,10 +169,12 @@ fn parse(filter: &str) -> Result<EnvFilter, ParseError> {
 const NODE_CRATES: [&str; 7] =
     ["smt_api", "smt_base", "smt_genesis", "smt_replica", "smt_server", "smt_store", "smt_wallet"];
 
-/// Extends a directive for `smt_node` to all crates of the node, except those that have a directive of their own.
+/// Extends a directive for `smt_node` to all crates of the node, except those that have a directive
+/// of their own.
 fn with_node_crates(filter: &str) -> String {
     let level_of = |name: &str| {
-        let mut rests = filter.split(',').filter_map(|directive| directive.trim().strip_prefix(name));
+        let mut rests =
+            filter.split(',').filter_map(|directive| directive.trim().strip_prefix(name));
         rests.rfind(|rest| rest.is_empty() || rest.starts_with('='))
     };
     let Some(level) = level_of("smt_node") else { return filter.to_owned() };
@@ -185,7 +189,10 @@ mod tests {
     #[test]
     fn a_directive_for_the_node_covers_its_crates() {
         let filter = with_node_crates("warn,smt_node=debug,smt_store=off");
-        assert!(filter.contains("smt_replica=debug,") && !filter.contains("smt_store=debug"), "{filter}");
+        assert!(
+            filter.contains("smt_replica=debug,") && !filter.contains("smt_store=debug"),
+            "{filter}"
+        );
         assert_eq!(with_node_crates("smt_node::dev=debug"), "smt_node::dev=debug");
     }
 }

@@ -1,8 +1,10 @@
 //! A command's output and exit code: text for people, one JSON line for programs.
 //!
-//! Commands print texts of other users and of endpoints, and a terminal obeys the control characters in them. So everything is printed
-//! through this module, which escapes them. The escapes are JSON's, so a line of JSON stays valid and keeps its value. Only line feeds
-//! pass, because a command's own text has them: put a foreign text through [`one_line`] where it becomes part of a line.
+//! Commands print texts of other users and of endpoints, and a terminal obeys the control
+//! characters in them. So everything is printed through this module, which escapes them. The
+//! escapes are JSON's, so a line of JSON stays valid and keeps its value. Only line feeds pass,
+//! because a command's own text has them: put a foreign text through [`one_line`] where it becomes
+//! part of a line.
 
 use serde_json::{Map, Value, json};
 use std::cell::Cell;
@@ -109,7 +111,8 @@ impl Failure {
         }))
     }
 
-    /// A failure whose message somebody else has written. People see it in one line, and JSON has it exactly.
+    /// A failure whose message somebody else has written. People see it in one line, and JSON has
+    /// it exactly.
     pub fn foreign(exit: Exit, kind: &str, message: &str) -> Failure {
         Failure::text(exit, kind, one_line(message)).with("message", message)
     }
@@ -142,8 +145,8 @@ pub fn chain(error: &dyn std::error::Error) -> String {
     text
 }
 
-/// Writes a command's outcome: a report to standard output, a failure to standard error and, as JSON, to standard
-/// output. Afterwards the journal notes which payment's outcome was reported.
+/// Writes a command's outcome: a report to standard output, a failure to standard error and, as
+/// JSON, to standard output. Afterwards the journal notes which payment's outcome was reported.
 pub fn finish(outcome: Result<Report, Failure>, as_json: bool) -> Exit {
     let (exit, reported, written) = match outcome {
         Ok(Report { human, json, reported }) => {
@@ -193,7 +196,8 @@ pub fn quietly<T>(work: impl FnOnce() -> T) -> T {
     outcome
 }
 
-/// Prints lines of a result on standard output, with a final line feed. Prints nothing for an empty text.
+/// Prints lines of a result on standard output, with a final line feed. Prints nothing for an empty
+/// text.
 ///
 /// # Errors
 /// Standard output is closed or full.
@@ -211,7 +215,8 @@ pub fn ask(question: &str) -> io::Result<String> {
     io::stdin().read_line(&mut answer).map(|_| answer)
 }
 
-/// Replaces the unfinished line of the terminal at standard error, for reports of progress. An empty text clears it.
+/// Replaces the unfinished line of the terminal at standard error, for reports of progress. An
+/// empty text clears it.
 pub fn overwrite(line: &str) {
     drop(write!(io::stderr(), "\r\x1b[2K{}", one_line(line)));
 }
@@ -228,8 +233,8 @@ pub fn lines(items: impl IntoIterator<Item = String>) -> String {
     items.into_iter().map(|item| one_line(&item)).collect::<Vec<_>>().join("\n")
 }
 
-/// Escapes control characters except the line feed, and characters that end a line or change the direction of writing. Joiners stay,
-/// because Persian words and emoji need them.
+/// Escapes control characters except the line feed, and characters that end a line or change the
+/// direction of writing. Joiners stay, because Persian words and emoji need them.
 pub(crate) fn escaped(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for character in text.chars() {
@@ -242,7 +247,9 @@ pub(crate) fn escaped(text: &str) -> String {
             | '\u{61c}'
             | '\u{200e}'..='\u{200f}'
             | '\u{2028}'..='\u{202e}'
-            | '\u{2066}'..='\u{2069}' => shown.push_str(&format!("\\u{:04x}", u32::from(character))),
+            | '\u{2066}'..='\u{2069}' => {
+                shown.push_str(&format!("\\u{:04x}", u32::from(character)))
+            }
             _ => shown.push(character),
         }
     }

@@ -13,35 +13,45 @@ const STOP: Duration = Duration::from_secs(5);
 /// Extra time before the process is ended by force.
 const LAST_RESORT: Duration = Duration::from_secs(2);
 
-/// Threads of a runtime that shares the machine with a replica's other threads. A second one is woken for nearly every task of the first,
-/// only to look for work.
+/// Threads of a runtime that shares the machine with a replica's other threads. A second one is
+/// woken for nearly every task of the first, only to look for work.
 pub fn half_of_cores() -> usize {
     std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(2))
 }
 
-/// Lowers the priority of this thread and of those that it starts. If the CPU is busy, each gets a third of another thread's share.
+/// Lowers the priority of this thread and of those that it starts. If the CPU is busy, each gets a
+/// third of another thread's share.
 pub fn lower_priority() {
-    // Applies to this thread alone, on Linux. If the system refuses, the shares are equal.
-    // Relative to the main thread: a thread inherits the priority of the one that starts it, which may be lowered already.
+    // Applies to this thread alone, on Linux. If the system refuses, the shares are equal. Relative
+    // to the main thread: a thread inherits the priority of the one that starts it, which may be
+    // lowered already.
     let main = rustix::process::getpriority_process(Some(rustix::process::getpid()));
-    if let Err(error) = main.and_then(|main| rustix::process::setpriority_process(None, main.saturating_add(5))) {
+    if let Err(error) =
+        main.and_then(|main| rustix::process::setpriority_process(None, main.saturating_add(5)))
+    {
         tracing::debug!(%error, "cannot lower the priority of a thread");
     }
 }
 
-/// Runs `work`, and also returns the CPU time that it has taken on this thread. Time in which the thread had to wait does not count.
+/// Runs `work`, and also returns the CPU time that it has taken on this thread. Time in which the
+/// thread had to wait does not count.
 pub fn cpu_timed<T>(work: impl FnOnce() -> T) -> (T, Duration) {
-    let now = || Duration::try_from(rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime));
+    let now =
+        || Duration::try_from(rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime));
     let began = now().unwrap_or_default();
     let result = work();
     (result, now().unwrap_or_default().saturating_sub(began))
 }
 
-/// Runs `serve` on a new runtime and abandons tasks that are still running afterwards. `workers`: its threads; by default one for each core.
+/// Runs `serve` on a new runtime and abandons tasks that are still running afterwards. `workers`:
+/// its threads; by default one for each core.
 ///
 /// # Errors
 /// Those of `serve`, or the runtime cannot start.
-pub fn block_on<T>(workers: Option<usize>, serve: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
+pub fn block_on<T>(
+    workers: Option<usize>,
+    serve: impl Future<Output = anyhow::Result<T>>,
+) -> anyhow::Result<T> {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     if let Some(workers) = workers {
         builder.worker_threads(workers);
@@ -53,8 +63,8 @@ pub fn block_on<T>(workers: Option<usize>, serve: impl Future<Output = anyhow::R
     result
 }
 
-/// Raises the limit for open files. A replica needs about 25, so the usual limit of 1,024 ends at 40 replicas or a few
-/// hundred clients.
+/// Raises the limit for open files. A replica needs about 25, so the usual limit of 1,024 ends at
+/// 40 replicas or a few hundred clients.
 pub fn raise_open_files() {
     if let Err(error) = rlimit::increase_nofile_limit(OPEN_FILES_WANTED) {
         tracing::warn!(%error, "cannot raise the limit for open files");
@@ -68,7 +78,8 @@ pub fn forbid_core_dumps() {
     }
 }
 
-/// Runs `stop` with a time limit. A second interrupt aborts at once, which is as safe as a power cut.
+/// Runs `stop` with a time limit. A second interrupt aborts at once, which is as safe as a power
+/// cut.
 pub async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interrupts) {
     // End the process even if something blocks the regular shutdown.
     std::thread::spawn(|| {
@@ -86,9 +97,11 @@ pub async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interrupts) {
     }
 }
 
-/// The signals that stop a node: Ctrl-C, SIGTERM, and the end of its terminal. They are collected from the start, so none is lost.
+/// The signals that stop a node: Ctrl-C, SIGTERM, and the end of its terminal. They are collected
+/// from the start, so none is lost.
 ///
-/// Tools that rotate logs send SIGHUP, SIGUSR1 or SIGUSR2. A node has no log file to reopen, so it ignores those.
+/// Tools that rotate logs send SIGHUP, SIGUSR1 or SIGUSR2. A node has no log file to reopen, so it
+/// ignores those.
 pub struct Interrupts {
     interrupt: Signal,
     terminate: Signal,
@@ -98,12 +111,15 @@ pub struct Interrupts {
     is_service: bool,
 }
 
-/// Whether the process ignores SIGHUP, as with `nohup`: listening would undo that. Known only on Linux.
+/// Whether the process ignores SIGHUP, as with `nohup`: listening would undo that. Known only on
+/// Linux.
 fn ignores_hangup() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
     // SIGHUP is signal 1, the lowest bit.
-    ignored.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).is_some_and(|mask| mask & 1 != 0)
+    ignored
+        .and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok())
+        .is_some_and(|mask| mask & 1 != 0)
 }
 
 fn has_terminal() -> bool {
@@ -111,13 +127,18 @@ fn has_terminal() -> bool {
 }
 
 impl Interrupts {
-    /// Starts listening for a node of a real network. SIGHUP stops it only if it has lost its terminal.
+    /// Starts listening for a node of a real network. SIGHUP stops it only if it has lost its
+    /// terminal.
     ///
     /// # Errors
     /// The system refuses a handler.
     pub fn of_service() -> anyhow::Result<Interrupts> {
         let interrupts = Interrupts::new()?;
-        Ok(Interrupts { is_service: true, hangup: interrupts.hangup.filter(|_| has_terminal()), ..interrupts })
+        Ok(Interrupts {
+            is_service: true,
+            hangup: interrupts.hangup.filter(|_| has_terminal()),
+            ..interrupts
+        })
     }
 
     /// Starts listening for a program in the foreground, which any SIGHUP stops.

@@ -26,7 +26,8 @@ pub struct Process {
     pub max_fds: Option<u64>,
 }
 
-/// A size in the text of `/proc/PID/status` or `/proc/meminfo`. The library's parsers demand fields that sandboxes such as gVisor leave out.
+/// A size in the text of `/proc/PID/status` or `/proc/meminfo`. The library's parsers demand fields
+/// that sandboxes such as gVisor leave out.
 #[must_use]
 pub fn size_bytes(text: &str, field: &str) -> Option<u64> {
     let line = text.lines().find_map(|line| line.strip_prefix(field))?;
@@ -41,20 +42,24 @@ impl Process {
         let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
         Process {
             cpu_s: stat.as_ref().map(|stat| (stat.utime as f64 + stat.stime as f64) / TICKS_PER_S),
-            children_cpu_s: stat.map(|stat| (stat.cutime as f64 + stat.cstime as f64) / TICKS_PER_S),
+            children_cpu_s: stat
+                .map(|stat| (stat.cutime as f64 + stat.cstime as f64) / TICKS_PER_S),
             resident_bytes: size_bytes(&status, "VmRSS:"),
             resident_max_bytes: size_bytes(&status, "VmHWM:"),
             // Without the descriptor used to read the directory.
-            open_fds: fs::read_dir("/proc/self/fd").ok().map(|fds| (fds.count() as u64).saturating_sub(1)),
+            open_fds: fs::read_dir("/proc/self/fd")
+                .ok()
+                .map(|fds| (fds.count() as u64).saturating_sub(1)),
             max_fds: rlimit::getrlimit(rlimit::Resource::NOFILE).ok().map(|(soft, _)| soft),
         }
     }
 }
 
-/// The CPU seconds of each thread of this process. A label is the first word of the thread's name, and further threads of that name get a
-/// number: `rpc`, `rpc-2`.
+/// The CPU seconds of each thread of this process. A label is the first word of the thread's name,
+/// and further threads of that name get a number: `rpc`, `rpc-2`.
 ///
-/// Pools replace their threads, so a new thread continues the count of one that has ended. That keeps the labels few, and no count falls.
+/// Pools replace their threads, so a new thread continues the count of one that has ended. That
+/// keeps the labels few, and no count falls.
 pub fn thread_cpu_s() -> Vec<(String, f64)> {
     static COUNTS: Mutex<ThreadCounts> = Mutex::new(ThreadCounts(BTreeMap::new()));
     // The lock comes first, so that an older reading cannot follow a newer one.
@@ -62,7 +67,10 @@ pub fn thread_cpu_s() -> Vec<(String, f64)> {
     let mut running = Running::new();
     for task in fs::read_dir("/proc/self/task").into_iter().flatten().flatten() {
         let Ok(stat) = Stat::from_file(task.path().join("stat")) else { continue };
-        let name = stat.comm.chars().take_while(|letter| letter.is_ascii_alphanumeric() || "-_:".contains(*letter));
+        let name = stat
+            .comm
+            .chars()
+            .take_while(|letter| letter.is_ascii_alphanumeric() || "-_:".contains(*letter));
         let threads = running.entry(name.collect()).or_default();
         threads.insert((stat.starttime, stat.pid), stat.utime.saturating_add(stat.stime));
     }
@@ -99,9 +107,17 @@ impl ThreadCounts {
             }
             let mut new = threads.into_iter();
             for (count, (thread, ticks)) in ended.into_iter().zip(&mut new) {
-                *count = ThreadCount { thread, ticks, earlier_ticks: count.earlier_ticks.saturating_add(count.ticks) };
+                *count = ThreadCount {
+                    thread,
+                    ticks,
+                    earlier_ticks: count.earlier_ticks.saturating_add(count.ticks),
+                };
             }
-            counts.extend(new.map(|(thread, ticks)| ThreadCount { thread, ticks, earlier_ticks: 0 }));
+            counts.extend(new.map(|(thread, ticks)| ThreadCount {
+                thread,
+                ticks,
+                earlier_ticks: 0,
+            }));
         }
         let labelled = self.0.iter().flat_map(|(name, counts)| {
             counts.iter().zip(1_u32..).map(move |(count, number)| {
@@ -132,9 +148,12 @@ mod tests {
 
     #[test]
     fn a_busy_thread_is_found_by_the_first_word_of_its_name() {
-        let has_worked = || thread_cpu_s().iter().any(|(label, seconds)| label == "busy" && *seconds > 0.0);
+        let has_worked =
+            || thread_cpu_s().iter().any(|(label, seconds)| label == "busy" && *seconds > 0.0);
         let thread = std::thread::Builder::new().name("busy 0.1/2".into());
-        assert!(thread.spawn(move || (0..1_000_000).any(|_| has_worked())).unwrap().join().unwrap());
+        assert!(
+            thread.spawn(move || (0..1_000_000).any(|_| has_worked())).unwrap().join().unwrap()
+        );
     }
 
     #[test]

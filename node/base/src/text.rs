@@ -1,5 +1,5 @@
-//! Text that people type, paste or edit. What editors and other tools add to it changes nothing: a byte order mark at the start of a
-//! file, and `0x` before hex digits.
+//! Text that people type, paste or edit. What editors and other tools add to it changes nothing: a
+//! byte order mark at the start of a file, and `0x` before hex digits.
 
 /// Why a file is not text that this program reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -36,11 +36,14 @@ pub fn without_0x(text: &str) -> &str {
     text.strip_prefix("0x").or(text.strip_prefix("0X")).unwrap_or(text)
 }
 
-/// Whether a text has the form of a secret key, a viewing key or a recovery phrase, or of a large part of one. Errors do not repeat
-/// such a text, because the user may have pasted it in the wrong place.
+/// Whether a text has the form of a secret key, a viewing key or a recovery phrase, or of a large
+/// part of one. Errors do not repeat such a text, because the user may have pasted it in the wrong
+/// place.
 #[must_use]
 pub fn may_be_secret(text: &str) -> bool {
-    let has_key = text.split(|character: char| !character.is_ascii_hexdigit()).any(|digits| digits.len() >= 32);
+    let has_key = text
+        .split(|character: char| !character.is_ascii_hexdigit())
+        .any(|digits| digits.len() >= 32);
     let has_viewing_key = text
         .to_ascii_lowercase()
         .split_once("view1")
@@ -60,9 +63,12 @@ pub fn unless_secret(text: &str) -> &str {
 /// The rule that the text breaks.
 pub fn size(text: &str) -> Result<u64, &'static str> {
     let units = [("KiB", 10), ("MiB", 20), ("GiB", 30), ("TiB", 40)];
-    let (digits, shift) =
-        units.iter().find_map(|(unit, shift)| Some((text.strip_suffix(unit)?, *shift))).unwrap_or((text, 0));
-    let bytes = digits.trim_end().parse::<u64>().ok().and_then(|number| number.checked_mul(1 << shift));
+    let (digits, shift) = units
+        .iter()
+        .find_map(|(unit, shift)| Some((text.strip_suffix(unit)?, *shift)))
+        .unwrap_or((text, 0));
+    let bytes =
+        digits.trim_end().parse::<u64>().ok().and_then(|number| number.checked_mul(1 << shift));
     bytes.ok_or("expected a number of bytes, or a size such as 512MiB or 12GiB")
 }
 

@@ -67,9 +67,16 @@ impl Usage {
 
 impl fmt::Display for Cost {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let stages: Vec<String> =
-            self.stages.iter().map(|Stage { name, seconds }| format!("{name} {seconds:.1}")).collect();
+        let stages: Vec<String> = self
+            .stages
+            .iter()
+            .map(|Stage { name, seconds }| format!("{name} {seconds:.1}"))
+            .collect();
         let (seconds, cpu_s, memory_mib) = (self.seconds, self.cpu_s, self.memory_max_bytes >> 20);
-        write!(f, "{seconds:.1} s ({}), {cpu_s:.1} s of CPU, at most {memory_mib} MiB", stages.join(", "))
+        write!(
+            f,
+            "{seconds:.1} s ({}), {cpu_s:.1} s of CPU, at most {memory_mib} MiB",
+            stages.join(", ")
+        )
     }
 }

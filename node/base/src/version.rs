@@ -1,5 +1,5 @@
-//! The versions of files. Readers check the version before anything else, because a later one may have other fields, and its file must
-//! not look damaged.
+//! The versions of files. Readers check the version before anything else, because a later one may
+//! have other fields, and its file must not look damaged.
 
 use serde::Deserialize;
 use std::path::{Path, PathBuf};
@@ -33,7 +33,8 @@ struct Versioned {
     version: u32,
 }
 
-/// Checks the field `version` of a TOML file. Any other fault, also a missing field, is left to the file's parser.
+/// Checks the field `version` of a TOML file. Any other fault, also a missing field, is left to the
+/// file's parser.
 ///
 /// # Errors
 /// The file names a version other than `known`.
@@ -51,7 +52,9 @@ pub fn check_json(path: &Path, bytes: &[u8], known: u32) -> Result<(), Unsupport
 
 fn check(path: &Path, found: Option<Versioned>, known: u32) -> Result<(), Unsupported> {
     match found {
-        Some(Versioned { version }) if version != known => Err(Unsupported::new(path, version, known)),
+        Some(Versioned { version }) if version != known => {
+            Err(Unsupported::new(path, version, known))
+        }
         _ => Ok(()),
     }
 }

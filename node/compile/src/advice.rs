@@ -1,14 +1,17 @@
-//! Explains what common crates do to a module, because the compiler and the engine name only the symptom.
+//! Explains what common crates do to a module, because the compiler and the engine name only the
+//! symptom.
 
 use smt_ledger::objects::{MAX_MODULE_BYTES, imports};
 
-const INSTEAD: &str = "Every replica has to get the same result, so a program has no clock, random numbers or files of its own: use `now()` for \
-                       the time, and `seed()` for bytes that differ in each call.";
+const INSTEAD: &str = "Every replica has to get the same result, so a program has no clock, \
+                       random numbers or files of its own: use `now()` for the time, and `seed()` \
+                       for bytes that differ in each call.";
 
-const FIND: &str = "`cargo tree --target wasm32-unknown-unknown --edges features` shows which crate brings it in.";
+const FIND: &str =
+    "`cargo tree --target wasm32-unknown-unknown --edges features` shows which crate brings it in.";
 
-const CLOCK: &str =
-    "the module calls `SystemTime::now` or `Instant::now`, which panic in a program. Use `now()` instead.";
+const CLOCK: &str = "the module calls `SystemTime::now` or `Instant::now`, which panic in a \
+                     program. Use `now()` instead.";
 
 /// The standard library's panic for that.
 const NO_CLOCK: &[u8] = b"time not implemented on this platform";
@@ -25,23 +28,30 @@ pub(crate) fn refused(module: &[u8], refusal: &str) -> String {
     let foreign: Vec<_> = imports(module).into_iter().filter(|(from, _)| *from != "smt").collect();
     if foreign.iter().any(|(from, name)| from.contains("wbindgen") || name.starts_with("__wb")) {
         lines.push(format!(
-            "The module imports functions of JavaScript, because a crate uses wasm-bindgen. Turn off its feature `js` or `wasmbind`. {FIND}"
+            "The module imports functions of JavaScript, because a crate uses wasm-bindgen. Turn \
+             off its feature `js` or `wasmbind`. {FIND}"
         ));
     } else if let Some((from, name)) = foreign.first() {
-        lines.push(format!("The module imports {name:?} from {from:?}, which the network does not offer. {FIND}"));
+        lines.push(format!(
+            "The module imports {name:?} from {from:?}, which the network does not offer. {FIND}"
+        ));
     }
     if !foreign.is_empty() {
         lines.push(INSTEAD.to_owned());
     }
     if module.len() > MAX_MODULE_BYTES {
-        lines.push("Many crates are much smaller with `default-features = false` in Cargo.toml.".to_owned());
+        lines.push(
+            "Many crates are much smaller with `default-features = false` in Cargo.toml."
+                .to_owned(),
+        );
     }
     lines.join("\n")
 }
 
 /// Advice to append if the compiler's messages have a known cause; otherwise empty.
 pub(crate) fn failed(messages: &str) -> String {
-    let wants_randomness = ["getrandom", "source of randomness"].iter().any(|words| messages.contains(words));
+    let wants_randomness =
+        ["getrandom", "source of randomness"].iter().any(|words| messages.contains(words));
     if wants_randomness {
         format!("\nA crate needs the system's random numbers. {FIND}\n{INSTEAD}")
     } else {
@@ -55,17 +65,30 @@ mod tests {
 
     /// A module that only imports a function.
     fn importing(from: &str) -> Vec<u8> {
-        let import = [&[1, u8::try_from(from.len()).unwrap()], from.as_bytes(), b"\x01f\0\0"].concat();
-        [b"\0asm\x01\0\0\0\x01\x04\x01\x60\0\0\x02", &[u8::try_from(import.len()).unwrap()][..], &import].concat()
+        let import =
+            [&[1, u8::try_from(from.len()).unwrap()], from.as_bytes(), b"\x01f\0\0"].concat();
+        [
+            b"\0asm\x01\0\0\0\x01\x04\x01\x60\0\0\x02",
+            &[u8::try_from(import.len()).unwrap()][..],
+            &import,
+        ]
+        .concat()
     }
 
     #[test]
     fn a_refusal_names_its_cause_and_a_remedy() {
         let advice = |from| refused(&importing(from), "refused");
-        assert!(["JavaScript", "seed()", "now()"].iter().all(|word| advice("__wbindgen_placeholder__").contains(word)));
+        assert!(
+            ["JavaScript", "seed()", "now()"]
+                .iter()
+                .all(|word| advice("__wbindgen_placeholder__").contains(word))
+        );
         assert!(advice("env").contains(r#""f" from "env""#));
         assert_eq!(advice("smt"), "refused");
         assert!(refused(&vec![0; MAX_MODULE_BYTES + 1], "").contains("default-features"));
-        assert!(failed("could not compile `getrandom`").contains("seed()") && failed("mismatched types").is_empty());
+        assert!(
+            failed("could not compile `getrandom`").contains("seed()")
+                && failed("mismatched types").is_empty()
+        );
     }
 }

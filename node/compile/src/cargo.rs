@@ -1,4 +1,5 @@
-//! Runs cargo for a program, and reads from its messages what it has compiled and what it has reused.
+//! Runs cargo for a program, and reads from its messages what it has compiled and what it has
+//! reused.
 
 use crate::flags;
 use crate::toolchain::{self, TARGET};
@@ -26,13 +27,15 @@ pub(crate) struct Cargo {
     /// The root of its workspace.
     root: PathBuf,
     flags: Vec<String>,
-    /// Where it compiles: a folder within the project's target folder, which no other use of cargo touches.
+    /// Where it compiles: a folder within the project's target folder, which no other use of cargo
+    /// touches.
     pub(crate) out: PathBuf,
     /// Files beside the packages that decide how they are compiled. Most do not exist.
     pub(crate) settings: Vec<PathBuf>,
 }
 
-/// One run of cargo. It lists only packages in local folders, because those of a registry or a commit cannot change.
+/// One run of cargo. It lists only packages in local folders, because those of a registry or a
+/// commit cannot change.
 #[derive(Default)]
 pub(crate) struct Run {
     /// `None` if the run has failed.
@@ -54,7 +57,8 @@ pub(crate) struct Unit {
     pub(crate) file: PathBuf,
     /// Cargo has found it compiled already.
     pub(crate) is_reused: bool,
-    /// The files that the compiler has read for it, and for a build script also the files and folders that it depends on.
+    /// The files that the compiler has read for it, and for a build script also the files and
+    /// folders that it depends on.
     pub(crate) sources: BTreeSet<PathBuf>,
 }
 
@@ -67,9 +71,21 @@ struct Metadata {
 #[derive(Deserialize)]
 #[serde(tag = "reason", rename_all = "kebab-case")]
 enum Notice {
-    CompilerArtifact { package_id: String, manifest_path: PathBuf, filenames: Vec<PathBuf>, fresh: bool },
-    CompilerMessage { package_id: String, manifest_path: PathBuf, message: Diagnostic },
-    BuildScriptExecuted { package_id: String, out_dir: PathBuf },
+    CompilerArtifact {
+        package_id: String,
+        manifest_path: PathBuf,
+        filenames: Vec<PathBuf>,
+        fresh: bool,
+    },
+    CompilerMessage {
+        package_id: String,
+        manifest_path: PathBuf,
+        message: Diagnostic,
+    },
+    BuildScriptExecuted {
+        package_id: String,
+        out_dir: PathBuf,
+    },
 }
 
 #[derive(Deserialize)]
@@ -79,17 +95,29 @@ struct Diagnostic {
 
 impl Cargo {
     pub(crate) fn new(folder: &Path, say: fn(&str)) -> Result<Cargo> {
-        let folder = folder.canonicalize().with_context(|| format!("cannot open {}", folder.display()))?;
+        let folder =
+            folder.canonicalize().with_context(|| format!("cannot open {}", folder.display()))?;
         toolchain::check(&folder)?;
         let flags = flags::of(&folder, say)?;
-        let metadata =
-            succeed(Command::new("cargo").current_dir(&folder).args(["metadata", "--no-deps", "--format-version=1"]))?;
-        let Metadata { target_directory, workspace_root } =
-            serde_json::from_slice(&metadata).context("cannot read the output of `cargo metadata`")?;
-        let mut settings = vec![workspace_root.join("Cargo.toml"), workspace_root.join("Cargo.lock")];
-        let names = [".cargo/config.toml", ".cargo/config", "rust-toolchain.toml", "rust-toolchain"];
+        let metadata = succeed(Command::new("cargo").current_dir(&folder).args([
+            "metadata",
+            "--no-deps",
+            "--format-version=1",
+        ]))?;
+        let Metadata { target_directory, workspace_root } = serde_json::from_slice(&metadata)
+            .context("cannot read the output of `cargo metadata`")?;
+        let mut settings =
+            vec![workspace_root.join("Cargo.toml"), workspace_root.join("Cargo.lock")];
+        let names =
+            [".cargo/config.toml", ".cargo/config", "rust-toolchain.toml", "rust-toolchain"];
         settings.extend(folder.ancestors().flat_map(|above| names.map(|name| above.join(name))));
-        Ok(Cargo { folder, root: workspace_root, flags, out: target_directory.join("smt-object"), settings })
+        Ok(Cargo {
+            folder,
+            root: workspace_root,
+            flags,
+            out: target_directory.join("smt-object"),
+            settings,
+        })
     }
 
     fn command(&self, verb: &str) -> Command {
@@ -106,14 +134,18 @@ impl Cargo {
         cargo.args(["--lib", "--crate-type", "cdylib", "--target", TARGET, "--message-format"]);
         let has_colours = std::io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
         cargo.arg(if has_colours { "json-diagnostic-rendered-ansi" } else { "json" });
-        PROFILE.iter().for_each(|setting| _ = cargo.args(["--config", &format!("profile.release.{setting}")]));
+        PROFILE.iter().for_each(|setting| {
+            _ = cargo.args(["--config", &format!("profile.release.{setting}")])
+        });
         // Each call begins with fresh memory, so a large stack would cost time.
         cargo.args(["--", "-Clink-arg=-zstack-size=65536"]);
         let output = cargo.output().context("cannot run cargo")?;
 
         let mut run = Run { packages: [self.folder.clone()].into(), ..Run::default() };
         let lines = output.stdout.split(|byte| *byte == b'\n');
-        lines.filter_map(|line| serde_json::from_slice(line).ok()).for_each(|notice| run.note(notice));
+        lines
+            .filter_map(|line| serde_json::from_slice(line).ok())
+            .for_each(|notice| run.note(notice));
         run.messages.push_str(&String::from_utf8_lossy(&output.stderr));
         let out = self.out.canonicalize()?;
         for unit in &mut run.units {
@@ -124,7 +156,8 @@ impl Cargo {
         }
         if output.status.success() {
             let mut files = run.units.iter().map(|unit| &unit.file);
-            run.module = Some(files.rfind(|file| is_module(file)).context("cargo made no module")?.clone());
+            run.module =
+                Some(files.rfind(|file| is_module(file)).context("cargo made no module")?.clone());
         }
         Ok(run)
     }
@@ -147,7 +180,9 @@ impl Run {
     fn note(&mut self, notice: Notice) {
         let is_local = |package: &str| package.starts_with("path+");
         match notice {
-            Notice::CompilerArtifact { package_id: package, manifest_path, filenames, fresh } if is_local(&package) => {
+            Notice::CompilerArtifact { package_id: package, manifest_path, filenames, fresh }
+                if is_local(&package) =>
+            {
                 let folder = manifest_path.parent().map(Path::to_owned).unwrap_or_default();
                 self.packages.insert(folder.clone());
                 let file = filenames.into_iter().next();
@@ -161,12 +196,18 @@ impl Run {
             }
             Notice::CompilerArtifact { .. } => {}
             Notice::CompilerMessage { package_id, manifest_path, message } => {
-                self.packages.extend(manifest_path.parent().filter(|_| is_local(&package_id)).map(Path::to_owned));
+                self.packages.extend(
+                    manifest_path.parent().filter(|_| is_local(&package_id)).map(Path::to_owned),
+                );
                 self.messages.extend(message.rendered);
             }
             Notice::BuildScriptExecuted { package_id, out_dir } => {
-                let Some(script) = self.units.iter_mut().find(|unit| unit.package == package_id) else { return };
-                let printed = std::fs::read_to_string(out_dir.with_file_name("output")).unwrap_or_default();
+                let Some(script) = self.units.iter_mut().find(|unit| unit.package == package_id)
+                else {
+                    return;
+                };
+                let printed =
+                    std::fs::read_to_string(out_dir.with_file_name("output")).unwrap_or_default();
                 let orders = || {
                     printed
                         .lines()
@@ -187,7 +228,11 @@ impl Run {
 /// What a command prints, or else its error.
 fn succeed(cargo: &mut Command) -> Result<Vec<u8>> {
     let output = cargo.output().ok().with_context(|| toolchain::missing("cargo"))?;
-    ensure!(output.status.success(), "cargo fails:\n{}", String::from_utf8_lossy(&output.stderr).trim_end());
+    ensure!(
+        output.status.success(),
+        "cargo fails:\n{}",
+        String::from_utf8_lossy(&output.stderr).trim_end()
+    );
     Ok(output.stdout)
 }
 
@@ -195,8 +240,9 @@ fn is_module(file: &Path) -> bool {
     file.extension() == Some("wasm".as_ref())
 }
 
-/// The files that the compiler has read for a unit, relative to the workspace unless they are outside. We read the compiler's own list, because
-/// cargo's resolves links, which can be redirected later, and does not say which unit has read a file.
+/// The files that the compiler has read for a unit, relative to the workspace unless they are
+/// outside. We read the compiler's own list, because cargo's resolves links, which can be
+/// redirected later, and does not say which unit has read a file.
 fn compiled_from(file: &Path) -> Option<Vec<PathBuf>> {
     let (folder, name) = (file.parent()?, file.file_stem()?.to_str()?);
     let list = if folder.ends_with("deps") {

@@ -1,7 +1,8 @@
 //! The compiler's flags for a program.
 //!
-//! Cargo takes flags from only one source, so ours would replace the user's. Therefore we read the project's as cargo does, and add ours. Those of
-//! the environment and of cargo's home folder do not count, because a module has to be the same for everybody who compiles its project.
+//! Cargo takes flags from only one source, so ours would replace the user's. Therefore we read the
+//! project's as cargo does, and add ours. Those of the environment and of cargo's home folder do
+//! not count, because a module has to be the same for everybody who compiles its project.
 
 use crate::toolchain::{self, TARGET};
 use anyhow::{Context, Result};
@@ -12,8 +13,12 @@ use std::env;
 use std::path::{Path, PathBuf};
 
 /// Where cargo would find flags in the environment.
-const VARIABLES: [&str; 4] =
-    ["RUSTFLAGS", "CARGO_ENCODED_RUSTFLAGS", "CARGO_BUILD_RUSTFLAGS", "CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS"];
+const VARIABLES: [&str; 4] = [
+    "RUSTFLAGS",
+    "CARGO_ENCODED_RUSTFLAGS",
+    "CARGO_BUILD_RUSTFLAGS",
+    "CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS",
+];
 
 /// The flags in a `.cargo/config.toml`.
 #[derive(Default, Deserialize)]
@@ -35,34 +40,47 @@ enum Flags {
     List(Vec<String>),
 }
 
-/// All flags for the program in a folder, whose path is absolute. A note about those that it ignores goes to `say`.
+/// All flags for the program in a folder, whose path is absolute. A note about those that it
+/// ignores goes to `say`.
 ///
 /// # Errors
 /// The compiler fails, or a configuration cannot be read.
 pub(crate) fn of(folder: &Path, say: fn(&str)) -> Result<Vec<String>> {
     let ask = |question: &[&str]| toolchain::ask(folder, question);
-    let home = env::var("CARGO_HOME").or_else(|_| env::var("HOME").map(|home| home + "/.cargo")).unwrap_or_default();
-    let cfgs: Vec<Cfg> =
-        ask(&["--print", "cfg", "--target", TARGET])?.lines().filter_map(|cfg| cfg.parse().ok()).collect();
+    let home = env::var("CARGO_HOME")
+        .or_else(|_| env::var("HOME").map(|home| home + "/.cargo"))
+        .unwrap_or_default();
+    let cfgs: Vec<Cfg> = ask(&["--print", "cfg", "--target", TARGET])?
+        .lines()
+        .filter_map(|cfg| cfg.parse().ok())
+        .collect();
     let own = Path::new(&home).canonicalize().ok();
-    let places = folder.ancestors().map(|above| above.join(".cargo")).filter(|place| place.canonicalize().ok() != own);
+    let places = folder
+        .ancestors()
+        .map(|above| above.join(".cargo"))
+        .filter(|place| place.canonicalize().ok() != own);
     let mut flags = chosen(&read(places)?, &cfgs);
 
-    let mut ignored: Vec<&str> =
-        VARIABLES.into_iter().filter(|name| env::var_os(name).is_some_and(|set| !set.is_empty())).collect();
+    let mut ignored: Vec<&str> = VARIABLES
+        .into_iter()
+        .filter(|name| env::var_os(name).is_some_and(|set| !set.is_empty()))
+        .collect();
     if !chosen(&read(own)?, &cfgs).is_empty() {
         ignored.push(&home);
     }
     if !ignored.is_empty() {
         say(&format!(
-            "note: the compiler flags in {} are ignored, so that everybody gets the same module. Those in the project's .cargo/config.toml count.",
+            "note: the compiler flags in {} are ignored, so that everybody gets the same module. \
+             Those in the project's .cargo/config.toml count.",
             ignored.join(" and ")
         ));
     }
 
-    // Panics name source files. These names must not depend on who compiles, nor on whether Rust's own sources are installed.
+    // Panics name source files. These names must not depend on who compiles, nor on whether Rust's
+    // own sources are installed.
     let (sysroot, version) = (ask(&["--print", "sysroot"])?, ask(&["-vV"])?);
-    let commit = version.lines().find_map(|line| line.strip_prefix("commit-hash: ")).unwrap_or_default();
+    let commit =
+        version.lines().find_map(|line| line.strip_prefix("commit-hash: ")).unwrap_or_default();
     flags.push(format!("--remap-path-prefix={home}=/cargo"));
     flags.push(format!("--remap-path-prefix={sysroot}/lib/rustlib/src/rust=/rustc/{commit}"));
     Ok(flags)
@@ -70,19 +88,35 @@ pub(crate) fn of(folder: &Path, say: fn(&str)) -> Result<Vec<String>> {
 
 /// The configurations that these folders have.
 fn read(places: impl IntoIterator<Item = PathBuf>) -> Result<Vec<Config>> {
-    let file =
-        |place: PathBuf| ["config", "config.toml"].map(|name| place.join(name)).into_iter().find(|file| file.is_file());
+    let file = |place: PathBuf| {
+        ["config", "config.toml"]
+            .map(|name| place.join(name))
+            .into_iter()
+            .find(|file| file.is_file())
+    };
     let parse = |file: &Path| anyhow::Ok(toml::from_str(&std::fs::read_to_string(file)?)?);
-    let config = |file: PathBuf| parse(&file).with_context(|| format!("cannot read {}", file.display()));
+    let config =
+        |file: PathBuf| parse(&file).with_context(|| format!("cannot read {}", file.display()));
     places.into_iter().filter_map(file).map(config).collect()
 }
 
-/// Cargo's rule: the flags of all tables `target.…` that match, or else those of `build`. `configs` begins with the nearest, which has the last word.
+/// Cargo's rule: the flags of all tables `target.…` that match, or else those of `build`. `configs`
+/// begins with the nearest, which has the last word.
 fn chosen(configs: &[Config], cfgs: &[Cfg]) -> Vec<String> {
-    let matches = |platform: &str| platform.parse::<Platform>().is_ok_and(|platform| platform.matches(TARGET, cfgs));
-    let targets = configs.iter().rev().flat_map(|config| &config.target).filter(|(platform, _)| matches(platform));
+    let matches = |platform: &str| {
+        platform.parse::<Platform>().is_ok_and(|platform| platform.matches(TARGET, cfgs))
+    };
+    let targets = configs
+        .iter()
+        .rev()
+        .flat_map(|config| &config.target)
+        .filter(|(platform, _)| matches(platform));
     let flags: Vec<String> = targets.flat_map(|(_, table)| table.flags()).collect();
-    if flags.is_empty() { configs.iter().rev().flat_map(|config| config.build.flags()).collect() } else { flags }
+    if flags.is_empty() {
+        configs.iter().rev().flat_map(|config| config.build.flags()).collect()
+    } else {
+        flags
+    }
 }
 
 impl Table {
@@ -102,13 +136,17 @@ mod tests {
     #[test]
     fn flags_are_chosen_as_cargo_chooses_them() {
         let flags = |texts: &[&str]| {
-            let configs: Vec<Config> = texts.iter().map(|text| toml::from_str(text).unwrap()).collect();
+            let configs: Vec<Config> =
+                texts.iter().map(|text| toml::from_str(text).unwrap()).collect();
             chosen(&configs, &[r#"target_arch="wasm32""#.parse().unwrap()]).join(",")
         };
         let (list, line) = ("build.rustflags = ['--cfg', 'a b']", "build.rustflags = '--cfg  c'");
         assert_eq!(flags(&[list, line, "alias.b = 'build'"]), "--cfg,c,--cfg,a b");
         assert_eq!(flags(&[line, "target.'cfg(unix)'.rustflags = ['-x']"]), "--cfg,c");
         let by_cfg = r#"target.'cfg(target_arch = "wasm32")'.rustflags = ['-y']"#;
-        assert_eq!(flags(&[line, by_cfg, "target.wasm32-unknown-unknown.rustflags = '-x'"]), "-x,-y");
+        assert_eq!(
+            flags(&[line, by_cfg, "target.wasm32-unknown-unknown.rustflags = '-x'"]),
+            "-x,-y"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Compiles a program to a WebAssembly module, for `smt-node object` and for the tests that need an example.
+//! Compiles a program to a WebAssembly module, for `smt-node object` and for the tests that need an
+//! example.
 //!
 //! | module | what |
 //! | --- | --- |
@@ -30,7 +31,8 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, thiserror::Error)]
 #[error("{text}")]
 pub struct Failure {
-    /// `build` if the program cannot be compiled, or else the kind of error with which a network would refuse its module.
+    /// `build` if the program cannot be compiled, or else the kind of error with which a network
+    /// would refuse its module.
     pub kind: String,
     /// What is wrong and what to do about it, for people.
     pub text: String,
@@ -39,48 +41,61 @@ pub struct Failure {
 /// What builds leave behind, whether or not they succeed.
 #[derive(Default)]
 pub struct Trace {
-    /// The files and folders that any of them has depended on, because one that fails names only some. Some may not exist.
+    /// The files and folders that any of them has depended on, because one that fails names only
+    /// some. Some may not exist.
     pub inputs: BTreeSet<PathBuf>,
     /// The compiler's messages if the last one has not compiled, without colours.
     pub errors: String,
 }
 
-/// Returns the module of the program in `folder` and its description, and updates `trace`. The compiler's messages go to standard error, and
-/// our own notes and warnings to `say`.
+/// Returns the module of the program in `folder` and its description, and updates `trace`. The
+/// compiler's messages go to standard error, and our own notes and warnings to `say`.
 ///
-/// The module is always made of the sources that the folder has now. Equal sources give equal modules in any folder, as long as the compiler is
-/// the same.
+/// The module is always made of the sources that the folder has now. Equal sources give equal
+/// modules in any folder, as long as the compiler is the same.
 ///
 /// # Errors
 /// Rust is missing, the program does not compile, or a network would refuse its module.
-pub fn module(folder: &Path, trace: &mut Trace, say: fn(&str)) -> Result<(Vec<u8>, Description), Failure> {
-    let module =
-        compile(folder, trace, say).map_err(|error| Failure { kind: "build".into(), text: format!("{error:#}") })?;
-    let description = describe(&module)
-        .map_err(|refusal| Failure { kind: refusal.kind.to_string(), text: advice::refused(&module, &refusal.text) })?;
+pub fn module(
+    folder: &Path,
+    trace: &mut Trace,
+    say: fn(&str),
+) -> Result<(Vec<u8>, Description), Failure> {
+    let module = compile(folder, trace, say)
+        .map_err(|error| Failure { kind: "build".into(), text: format!("{error:#}") })?;
+    let description = describe(&module).map_err(|refusal| Failure {
+        kind: refusal.kind.to_string(),
+        text: advice::refused(&module, &refusal.text),
+    })?;
     advice::warnings(&module).for_each(|warning| say(&format!("warning: {warning}")));
     let refined = metering::refine(&module).ok().filter(|refined| describe(refined).is_ok());
     if refined.is_none() {
-        say(
-            "warning: the module is too close to its limits for finer metering, so code that it skips may cost fuel too",
-        );
+        say("warning: the module is too close to its limits for finer metering, so code that it \
+             skips may cost fuel too");
     }
     Ok((refined.unwrap_or(module), description))
 }
 
 fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace, say: fn(&str)) -> Result<Vec<u8>> {
     errors.clear();
-    ensure!(folder.join("Cargo.toml").exists(), "no program in {}: it has no Cargo.toml", folder.display());
+    ensure!(
+        folder.join("Cargo.toml").exists(),
+        "no program in {}: it has no Cargo.toml",
+        folder.display()
+    );
     if std::io::stderr().is_terminal() {
         say(&format!("Compiling {} …", folder.display()));
     }
     let cargo = Cargo::new(folder, say)?;
-    // Other builds wait until the module has been read, because it has the same path in all checkouts.
+    // Other builds wait until the module has been read, because it has the same path in all
+    // checkouts.
     let mut record = Record::take(&cargo.out)?;
     let run = without_stale_units(&cargo, &mut record)?;
     inputs.extend(cargo.settings.iter().chain(run.sources()).cloned());
     inputs.extend(
-        run.packages.iter().flat_map(|package| ["Cargo.toml", "build.rs", "src"].map(|name| package.join(name))),
+        run.packages
+            .iter()
+            .flat_map(|package| ["Cargo.toml", "build.rs", "src"].map(|name| package.join(name))),
     );
     record.keep(&run, &cargo.settings)?;
 
@@ -90,12 +105,19 @@ fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace, say: fn(&str)) -
     if run.module.is_none() {
         *errors = anstream::adapter::strip_str(&run.messages).to_string();
     }
-    let failed = || format!("the program in {} does not compile{}", folder.display(), advice::failed(&run.messages));
+    let failed = || {
+        format!(
+            "the program in {} does not compile{}",
+            folder.display(),
+            advice::failed(&run.messages)
+        )
+    };
     let module = run.module.as_ref().with_context(failed)?;
     std::fs::read(module).with_context(|| format!("cannot read {}", module.display()))
 }
 
-/// Runs cargo until it reuses nothing that was compiled from other sources. A stale unit can also be why a run fails.
+/// Runs cargo until it reuses nothing that was compiled from other sources. A stale unit can also
+/// be why a run fails.
 fn without_stale_units(cargo: &Cargo, record: &mut Record) -> Result<Run> {
     let mut cleaned = BTreeSet::new();
     loop {
@@ -104,7 +126,11 @@ fn without_stale_units(cargo: &Cargo, record: &mut Record) -> Result<Run> {
         if stale.is_empty() {
             return Ok(run);
         }
-        ensure!(stale.is_disjoint(&cleaned), "cargo keeps files of other sources: delete {}", cargo.out.display());
+        ensure!(
+            stale.is_disjoint(&cleaned),
+            "cargo keeps files of other sources: delete {}",
+            cargo.out.display()
+        );
         cargo.clean(&stale)?;
         cleaned.extend(stale);
     }

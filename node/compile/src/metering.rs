@@ -1,14 +1,19 @@
 //! Rewrites a module so that it does not pay for the code that it skips.
 //!
-//! The engine takes the fuel for the whole body of a function, `loop` or `if` when it enters it. But compilers turn Rust's `if` and `match` into
-//! plain blocks and branches. So each long *stretch* of code that a branch can skip is wrapped in a `loop` that never repeats.
+//! The engine takes the fuel for the whole body of a function, `loop` or `if` when it enters it.
+//! But compilers turn Rust's `if` and `match` into plain blocks and branches. So each long
+//! *stretch* of code that a branch can skip is wrapped in a `loop` that never repeats.
 //!
-//! The result is an ordinary module. Networks know nothing of this step, so their bound on the time for a unit of fuel does not depend on it.
+//! The result is an ordinary module. Networks know nothing of this step, so their bound on the time
+//! for a unit of fuel does not depend on it.
 
 use anyhow::{Context as _, Result};
 use std::collections::{BTreeMap, BTreeSet};
 use wasm_encoder::{BlockType, CodeSection, Encode as _, Instruction, Module, RawSection};
-use wasmparser::{FuncValidator, FunctionBody, Operator, Parser, Payload, ValidPayload, Validator, ValidatorResources};
+use wasmparser::{
+    FuncValidator, FunctionBody, Operator, Parser, Payload, ValidPayload, Validator,
+    ValidatorResources,
+};
 
 /// Fewest instructions of a stretch. Its `loop` costs 3 bytes and 3 units of fuel.
 const STRETCH_MIN: usize = 16;
@@ -18,15 +23,19 @@ const STRETCH_MIN: usize = 16;
 /// # Errors
 /// If it is not valid.
 pub(crate) fn refine(module: &[u8]) -> Result<Vec<u8>> {
-    let (mut validator, mut code, mut sections) = (Validator::new(), CodeSection::new(), Vec::new());
+    let (mut validator, mut code, mut sections) =
+        (Validator::new(), CodeSection::new(), Vec::new());
     for payload in Parser::new(0).parse_all(module) {
         let payload = payload?;
         if let ValidPayload::Func(function, body) = validator.payload(&payload)? {
             let stretches = Stretches::find(&body, function.into_validator(Default::default()))?;
             code.raw(&stretches.wrap(module, &body)?);
         }
-        sections
-            .extend(payload.as_section().map(|section| (matches!(payload, Payload::CodeSectionStart { .. }), section)));
+        sections.extend(
+            payload
+                .as_section()
+                .map(|section| (matches!(payload, Payload::CodeSectionStart { .. }), section)),
+        );
     }
     let mut refined = Module::new();
     for (is_code, (id, range)) in sections {
@@ -87,12 +96,17 @@ struct Stretches {
 }
 
 impl Stretches {
-    fn find(body: &FunctionBody<'_>, mut validator: FuncValidator<ValidatorResources>) -> Result<Stretches> {
+    fn find(
+        body: &FunctionBody<'_>,
+        mut validator: FuncValidator<ValidatorResources>,
+    ) -> Result<Stretches> {
         validator.read_locals(&mut body.get_binary_reader())?;
-        let (mut stretches, mut block, mut outer) = (Stretches::default(), Block::default(), Vec::new());
+        let (mut stretches, mut block, mut outer) =
+            (Stretches::default(), Block::default(), Vec::new());
         for operator in body.get_operators_reader()?.into_iter_with_offsets() {
             let (operator, offset) = operator?;
-            let frame = validator.get_control_frame(0).context("code follows the end of a function")?;
+            let frame =
+                validator.get_control_frame(0).context("code follows the end of a function")?;
             if frame.height == validator.operand_stack_height() as usize {
                 block.gap(offset, frame.unreachable);
             }
@@ -112,8 +126,8 @@ impl Stretches {
         Ok(stretches)
     }
 
-    /// Chooses a block's stretches from its end, so that no branch skips more than [`STRETCH_MIN`] instructions of its own stretch. Returns
-    /// the weight that is left.
+    /// Chooses a block's stretches from its end, so that no branch skips more than [`STRETCH_MIN`]
+    /// instructions of its own stretch. Returns the weight that is left.
     fn choose(&mut self, block: &Block) -> usize {
         let (mut end, mut left) = (block.last, block.weight);
         for start in block.starts.iter().rev() {
@@ -129,7 +143,8 @@ impl Stretches {
 
     /// The body with a `loop` around each stretch.
     fn wrap(&self, module: &[u8], body: &FunctionBody<'_>) -> Result<Vec<u8>> {
-        let bytes = |range| module.get::<std::ops::Range<usize>>(range).context("a function is cut off");
+        let bytes =
+            |range| module.get::<std::ops::Range<usize>>(range).context("a function is cut off");
         let mut operators = body.get_operators_reader()?;
         let mut code = bytes(body.range().start..operators.original_position())?.to_vec();
         // For each open block, whether the original has it.
@@ -169,7 +184,9 @@ fn opens_block(operator: &Operator<'_>) -> bool {
 /// How many blocks an instruction can leave.
 fn reach(operator: &Operator<'_>) -> u32 {
     match operator {
-        Operator::Br { relative_depth } | Operator::BrIf { relative_depth } => relative_depth.saturating_add(1),
+        Operator::Br { relative_depth } | Operator::BrIf { relative_depth } => {
+            relative_depth.saturating_add(1)
+        }
         Operator::BrTable { targets } => {
             targets.targets().flatten().fold(targets.default(), u32::max).saturating_add(1)
         }
@@ -181,7 +198,8 @@ fn reach(operator: &Operator<'_>) -> u32 {
 /// A branch to the same blocks as before, past the new ones. `None` for other instructions.
 fn renumbered(operator: &Operator<'_>, labels: &[bool]) -> Result<Option<Instruction<'static>>> {
     let label = |old: u32| {
-        let mut originals = labels.iter().rev().zip(0u32..).filter(|(is_original, _)| **is_original);
+        let mut originals =
+            labels.iter().rev().zip(0u32..).filter(|(is_original, _)| **is_original);
         originals.nth(old as usize).map(|(_, new)| new).context("a branch has no target")
     };
     Ok(Some(match operator {
@@ -201,9 +219,12 @@ mod tests {
     use smt_attacks::Source;
     use smt_ledger::objects::{Trial, Tried};
 
-    /// Calls `$f` for each number below 100, before and after the rewrite. The answer is a hash of the path that it has taken.
+    /// Calls `$f` for each number below 100, before and after the rewrite. The answer is a hash of
+    /// the path that it has taken.
     fn run(body: &str) -> [Tried; 2] {
-        let more = format!("(global $path (mut i32) (i32.const 1)) (func $f (param i32) (result i32) {body})");
+        let more = format!(
+            "(global $path (mut i32) (i32.const 1)) (func $f (param i32) (result i32) {body})"
+        );
         let work = "(loop (drop (call $f (local.get $i))) (br_if 0 (i32.ne (local.tee $i (i32.add (local.get $i) (i32.const 1))) (i32.const 100))))
             (i32.store (i32.const 0) (global.get $path)) (call $answer (i32.const 0) (i32.const 4))";
         let module = Source { more, ..Source::new(&[(1, work)]) }.module();
@@ -215,7 +236,10 @@ mod tests {
     }
 
     fn mark(number: u32) -> String {
-        format!("(global.set $path (i32.add (i32.mul (global.get $path) (i32.const 1664525)) (i32.const {number})))")
+        format!(
+            "(global.set $path (i32.add (i32.mul (global.get $path) (i32.const 1664525)) \
+             (i32.const {number})))"
+        )
     }
 
     /// Random statements inside `depth` blocks.
@@ -225,12 +249,18 @@ mod tests {
         let statement = |_| match draw(if depth < 4 { 24 } else { 17 }) {
             0..9 => mark(draw(1_000)).repeat(2),
             9..13 => format!("(br_if {} {coin})", draw(depth)),
-            13 => format!("(i32.const 1) (br_if {} {coin}) {} drop ", draw(depth), mark(3).repeat(3)),
+            13 => {
+                format!("(i32.const 1) (br_if {} {coin}) {} drop ", draw(depth), mark(3).repeat(3))
+            }
             14 => format!("(br_table {} {} {coin})", draw(depth), draw(depth)),
             15 => format!("(br {})", draw(depth)),
             16 => "(return (i32.const 0))".to_owned(),
             17..21 => format!("(block {})", statements(depth + 1, draw)),
-            _ => format!("(if {coin} (then {}) (else {}))", statements(depth + 1, draw), statements(depth + 1, draw)),
+            _ => format!(
+                "(if {coin} (then {}) (else {}))",
+                statements(depth + 1, draw),
+                statements(depth + 1, draw)
+            ),
         };
         (0..6).map(statement).collect()
     }
@@ -245,7 +275,8 @@ mod tests {
         let mut cheaper = 0;
         for _ in 0..100 {
             let (random, marks) = (statements(1, &mut draw), mark(7).repeat(3));
-            let [before, after] = run(&format!("{marks} (block {random}) {marks} (return (i32.const 0))"));
+            let [before, after] =
+                run(&format!("{marks} (block {random}) {marks} (return (i32.const 0))"));
             assert_eq!(before.0.unwrap(), after.0.unwrap(), "{random}");
             cheaper += u32::from(after.1 < before.1);
         }
@@ -256,8 +287,10 @@ mod tests {
     fn a_match_pays_only_for_the_arm_that_runs() {
         let arms = format!(" end {} br $end", mark(1).repeat(50)).repeat(10);
         let blocks = " block".repeat(10);
-        let [before, after] =
-            run(&format!("block $end {blocks} (br_table 0 1 2 3 4 5 6 7 8 9 (local.get 0)) {arms} end i32.const 0"));
+        let [before, after] = run(&format!(
+            "block $end {blocks} (br_table 0 1 2 3 4 5 6 7 8 9 (local.get 0)) {arms} end \
+             i32.const 0"
+        ));
         assert!(before.0 == after.0 && after.1 * 6 < before.1, "{before:?} {after:?}");
     }
 }

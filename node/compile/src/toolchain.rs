@@ -16,10 +16,14 @@ pub fn missing(tool: &str) -> String {
 }
 
 fn how_to_install() -> String {
-    format!("install Rust {OLDEST} or later from https://rustup.rs, then run `rustup target add {TARGET}`")
+    format!(
+        "install Rust {OLDEST} or later from https://rustup.rs, then run `rustup target add \
+         {TARGET}`"
+    )
 }
 
-/// What the compiler prints for these arguments. The folder matters, because rustup chooses the compiler by it.
+/// What the compiler prints for these arguments. The folder matters, because rustup chooses the
+/// compiler by it.
 pub(crate) fn ask(folder: &Path, question: &[&str]) -> Result<String> {
     let rustc = std::env::var("RUSTC").unwrap_or_else(|_| "rustc".to_owned());
     let output = Command::new(&rustc).current_dir(folder).args(question).output().ok();
@@ -45,7 +49,8 @@ pub fn check(folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Fails if the compiler's messages show that it has no linker. It needs one for the SDK's macros, which run on this machine.
+/// Fails if the compiler's messages show that it has no linker. It needs one for the SDK's macros,
+/// which run on this machine.
 pub(crate) fn check_linker(messages: &str) -> Result<()> {
     ensure!(
         !messages.contains("linker `cc` not found"),

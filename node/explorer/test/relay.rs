@@ -1,4 +1,5 @@
-//! The program of `messages.test.ts`: it refuses money, fails in its reply method, and calls another object.
+//! The program of `messages.test.ts`: it refuses money, fails in its reply method, and calls
+//! another object.
 
 use smt_object::*;
 

@@ -16,15 +16,22 @@ fn file(target: &str) -> PathBuf {
 /// If there is no such file, or it is not hex.
 #[must_use]
 pub fn read(target: &str) -> Vec<Vec<u8>> {
-    let text = fs::read_to_string(file(target)).unwrap_or_else(|error| panic!("the corpus of {target}: {error}"));
+    let text = fs::read_to_string(file(target))
+        .unwrap_or_else(|error| panic!("the corpus of {target}: {error}"));
     let lines = text.lines().filter(|line| !line.starts_with('#'));
-    lines.map(|line| hex::decode(line).unwrap_or_else(|error| panic!("the corpus of {target}: {error}"))).collect()
+    lines
+        .map(|line| {
+            hex::decode(line).unwrap_or_else(|error| panic!("the corpus of {target}: {error}"))
+        })
+        .collect()
 }
 
 /// Names of all files in the folder.
 #[must_use]
 pub fn names() -> Vec<String> {
-    let entries = fs::read_dir(file("")).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let entries = fs::read_dir(file(""))
+        .unwrap()
+        .map(|entry| entry.unwrap().file_name().into_string().unwrap());
     let mut names: Vec<String> = entries.collect();
     names.sort();
     names

@@ -1,4 +1,5 @@
-//! Fuzz targets for every decoder of untrusted bytes, from the network or from a disk: see [`TARGETS`].
+//! Fuzz targets for every decoder of untrusted bytes, from the network or from a disk: see
+//! [`TARGETS`].
 //!
 //! | module | does |
 //! | --- | --- |
@@ -9,11 +10,13 @@
 //! | [`programs`] | measures the time and memory of valid programs against their fuel and price |
 //! | [`seeds`] | the valid inputs of `corpus/`, from a simulated network |
 //!
-//! A target reads its input as the program does, and checks that each value has one encoding. Its answer says how far the input came. An input
-//! with a new answer is kept and altered further. This is coarser than libFuzzer's coverage, but needs no other compiler and no second build.
-//! The targets run in every test run, and longer with `scripts/fuzz`.
+//! A target reads its input as the program does, and checks that each value has one encoding. Its
+//! answer says how far the input came. An input with a new answer is kept and altered further. This
+//! is coarser than libFuzzer's coverage, but needs no other compiler and no second build. The
+//! targets run in every test run, and longer with `scripts/fuzz`.
 //!
-//! `corpus/NAME` holds a target's inputs, one a line, in hex. Inputs that once broke a decoder follow the line `# found`.
+//! `corpus/NAME` holds a target's inputs, one a line, in hex. Inputs that once broke a decoder
+//! follow the line `# found`.
 
 #![allow(
     clippy::unwrap_used,
@@ -32,7 +35,8 @@ pub mod seeds;
 pub mod session;
 mod targets;
 
-// The trie's proofs have targets with a reference trie behind them, which the tests beside them run too.
+// The trie's proofs have targets with a reference trie behind them, which the tests beside them run
+// too.
 #[path = "../../../trie/proof/tests/all/fuzz_bodies.rs"]
 mod fuzz_bodies;
 #[path = "../../../trie/proof/tests/all/reference.rs"]

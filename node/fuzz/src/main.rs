@@ -1,5 +1,9 @@
 //! `smt-fuzz`: runs fuzz targets for a given time. `scripts/fuzz` starts it.
-#![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "sums of a report")]
+#![allow(
+    clippy::arithmetic_side_effects,
+    clippy::cast_possible_truncation,
+    reason = "sums of a report"
+)]
 
 use clap::Parser;
 use smt_fuzz::programs::{self, Measured, Meter, RATIO_MAX};
@@ -16,7 +20,8 @@ const TURN: Duration = Duration::from_secs(5);
 /// The target that measures valid programs. It runs alone, and only when it is named.
 const PROGRAMS: &str = "programs";
 
-/// Alter valid inputs of every decoder of untrusted bytes. None may panic, take more memory than its input justifies, or run too long.
+/// Alter valid inputs of every decoder of untrusted bytes. None may panic, take more memory than
+/// its input justifies, or run too long.
 #[derive(Parser)]
 struct Cli {
     /// Targets; all without any
@@ -27,7 +32,8 @@ struct Cli {
     /// The same seed alters in the same ways
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Run this one input of the one target named, in hex; for `programs`, the name or number of a case
+    /// Run this one input of the one target named, in hex; for `programs`, the name or number of a
+    /// case
     #[arg(long, value_name = "HEX")]
     input: Option<String>,
     /// List the targets
@@ -43,17 +49,21 @@ fn main() -> ExitCode {
     if cli.targets == [PROGRAMS] {
         return measure(&cli);
     }
-    if let Some(unknown) = cli.targets.iter().find(|name| TARGETS.iter().all(|target| target.name != **name)) {
+    if let Some(unknown) =
+        cli.targets.iter().find(|name| TARGETS.iter().all(|target| target.name != **name))
+    {
         eprintln!("smt-fuzz: no target {unknown}; --list shows all");
         return ExitCode::from(2);
     }
-    let wanted =
-        TARGETS.iter().filter(|target| cli.targets.is_empty() || cli.targets.iter().any(|name| name == target.name));
+    let wanted = TARGETS.iter().filter(|target| {
+        cli.targets.is_empty() || cli.targets.iter().any(|name| name == target.name)
+    });
     let wanted: Vec<&'static Target> = wanted.collect();
     if cli.list {
         wanted.iter().for_each(|target| println!("{:<16} {}", target.name, target.about));
         println!(
-            "{PROGRAMS:<16} valid programs: their time for a unit of fuel, and their memory. Only when named alone"
+            "{PROGRAMS:<16} valid programs: their time for a unit of fuel, and their memory. Only \
+             when named alone"
         );
         return ExitCode::SUCCESS;
     }
@@ -72,7 +82,8 @@ fn measure(cli: &Cli) -> ExitCode {
     let meter = Meter::default();
     let plain = (0..20).map(|_| meter.plain_ns()).fold(f64::MAX, f64::min);
     println!(
-        "the plain loop counts as {plain:.2} ns a fuel, so the bound of {RATIO_MAX}× is {:.1} ns here",
+        "the plain loop counts as {plain:.2} ns a fuel, so the bound of {RATIO_MAX}× is {:.1} ns \
+         here",
         plain * RATIO_MAX
     );
     let mut broken = 0;
@@ -96,11 +107,16 @@ fn measure(cli: &Cli) -> ExitCode {
         }
         let worked = all.iter().filter(|measured| measured.has_worked()).count();
         println!(
-            "{} random programs, of which {worked} used at least half of their fuel. The slowest, and the largest:",
+            "{} random programs, of which {worked} used at least half of their fuel. The slowest, \
+             and the largest:",
             all.len()
         );
-        let most = |of: fn(&Measured) -> f64| all.iter().max_by(|one, other| of(one).total_cmp(&of(other)));
-        for measured in [most(|measured| measured.ratios[1]), most(|measured| measured.memory[0])].into_iter().flatten()
+        let most = |of: fn(&Measured) -> f64| {
+            all.iter().max_by(|one, other| of(one).total_cmp(&of(other)))
+        };
+        for measured in [most(|measured| measured.ratios[1]), most(|measured| measured.memory[0])]
+            .into_iter()
+            .flatten()
         {
             println!("{measured}");
         }
@@ -132,7 +148,9 @@ fn run(wanted: &[&'static Target], seed: u64, time: Duration) -> ExitCode {
     let lock = |message| broken.lock().unwrap_or_else(PoisonError::into_inner).push(message);
     for target in wanted {
         match Session::new(target, corpus::read(target.name), seed, TIME_MAX) {
-            Ok(session) => waiting.lock().unwrap_or_else(PoisonError::into_inner).push_back(session),
+            Ok(session) => {
+                waiting.lock().unwrap_or_else(PoisonError::into_inner).push_back(session)
+            }
             Err(error) => lock(error.to_string()),
         }
     }
@@ -144,7 +162,9 @@ fn run(wanted: &[&'static Target], seed: u64, time: Duration) -> ExitCode {
         for _ in 0..cores {
             scope.spawn(|| {
                 while started.elapsed() < time {
-                    let Some(mut session) = waiting.lock().unwrap_or_else(PoisonError::into_inner).pop_front() else {
+                    let Some(mut session) =
+                        waiting.lock().unwrap_or_else(PoisonError::into_inner).pop_front()
+                    else {
                         return;
                     };
                     let begun = Instant::now();
@@ -154,23 +174,31 @@ fn run(wanted: &[&'static Target], seed: u64, time: Duration) -> ExitCode {
                     }
                     // One that is broken stays so: the others go on.
                     match outcome {
-                        Ok(()) => waiting.lock().unwrap_or_else(PoisonError::into_inner).push_back(session),
+                        Ok(()) => waiting
+                            .lock()
+                            .unwrap_or_else(PoisonError::into_inner)
+                            .push_back(session),
                         Err(error) => lock(error.to_string()),
                     }
                 }
             });
         }
     });
-    let mut sessions: Vec<Session> = waiting.into_inner().unwrap_or_else(PoisonError::into_inner).into();
+    let mut sessions: Vec<Session> =
+        waiting.into_inner().unwrap_or_else(PoisonError::into_inner).into();
     sessions.sort_by_key(|session| session.target.name);
     println!("seed {seed}, {} s on {cores} cores", started.elapsed().as_secs());
     println!(
-        "| target | inputs | taken | answers | slowest, ms | most held, KiB |\n| --- | --- | --- | --- | --- | --- |"
+        "| target | inputs | taken | answers | slowest, ms | most held, KiB |\n| --- | --- | --- \
+         | --- | --- | --- |"
     );
     for session in &sessions {
         let (tally, answers) = (session.tally, session.answers());
         let (slowest, held) = (tally.slowest.as_secs_f64() * 1e3, tally.held >> 10);
-        println!("| {} | {} | {} | {answers} | {slowest:.1} | {held} |", session.target.name, tally.runs, tally.taken);
+        println!(
+            "| {} | {} | {} | {answers} | {slowest:.1} | {held} |",
+            session.target.name, tally.runs, tally.taken
+        );
     }
     let broken = broken.into_inner().unwrap_or_else(PoisonError::into_inner);
     broken.iter().for_each(|text| println!("BROKEN {text}"));

@@ -1,4 +1,5 @@
-//! Memory that the running thread holds, and its peak. A decoder that trusts a length allocates for it.
+//! Memory that the running thread holds, and its peak. A decoder that trusts a length allocates for
+//! it.
 #![allow(unsafe_code, reason = "an allocator is one")]
 
 use std::alloc::{GlobalAlloc, Layout, System};
@@ -61,7 +62,8 @@ unsafe impl GlobalAlloc for Counting {
     }
 }
 
-/// Runs `work`; also the most bytes that it held at one time on this thread, beyond what was held before.
+/// Runs `work`; also the most bytes that it held at one time on this thread, beyond what was held
+/// before.
 pub fn most_held<T>(work: impl FnOnce() -> T) -> (T, usize) {
     let before = HELD.get();
     MOST.set(before);
@@ -76,7 +78,8 @@ pub fn kept<T>(work: impl FnOnce() -> T) -> (T, usize) {
     (done, usize::try_from(HELD.get() - before).unwrap_or(0))
 }
 
-/// Runs `work` as on a machine that has no block of more than `bytes` left. A panic gets its memory, for the backtrace.
+/// Runs `work` as on a machine that has no block of more than `bytes` left. A panic gets its
+/// memory, for the backtrace.
 pub fn scarce<T>(bytes: usize, work: impl FnOnce() -> T) -> T {
     let before = BLOCK_MAX.replace(bytes);
     let done = work();

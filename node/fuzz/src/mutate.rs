@@ -59,7 +59,8 @@ fn alter(random: &mut Random, bytes: &mut Vec<u8>, other: &[u8]) {
     }
 }
 
-/// Writes a number over one, two, four or eight bytes: one at some border, or one near what stands there, as a length is.
+/// Writes a number over one, two, four or eight bytes: one at some border, or one near what stands
+/// there, as a length is.
 fn number(random: &mut Random, bytes: &mut [u8], at: usize) {
     let width = *random.pick(&[1usize, 2, 4, 4, 8, 8]);
     let Some(place) = bytes.get_mut(at..at + width) else { return };

@@ -1,7 +1,7 @@
 //! Checks that fuel bounds a program's time, and that its length bounds its memory.
 //!
-//! Each module is published and called as in a shard. The modules are those of [`COSTLY`], written by hand, and valid random ones
-//! (`generated`). Upgrades are measured too.
+//! Each module is published and called as in a shard. The modules are those of [`COSTLY`], written
+//! by hand, and valid random ones (`generated`). Upgrades are measured too.
 //!
 //! | what | bound |
 //! | --- | --- |
@@ -19,13 +19,16 @@ use smt_types::{Address, ShardAddress};
 use std::fmt;
 use stopwatch::cpu_ns;
 
-/// The bound is 5 ns a fuel on a machine where the plain loop takes 0.28 ns. As a ratio, it holds on slower machines too.
+/// The bound is 5 ns a fuel on a machine where the plain loop takes 0.28 ns. As a ratio, it holds
+/// on slower machines too.
 pub const RATIO_MAX: f64 = 18.0;
 
-/// A plain loop that is faster still does not lower the bound: tail calls speed it up more on some processors, and the host's work on none.
+/// A plain loop that is faster still does not lower the bound: tail calls speed it up more on some
+/// processors, and the host's work on none.
 const PLAIN_NS_MIN: f64 = 5.0 / RATIO_MAX;
 
-/// Noise only ever adds time, so the best run counts. Work that seems too slow is run up to so many times.
+/// Noise only ever adds time, so the best run counts. Work that seems too slow is run up to so many
+/// times.
 const RUNS_MAX: usize = 30;
 
 /// The cases that are not one module.
@@ -36,7 +39,8 @@ const UPGRADES: [&str; 3] = ["compared-types", "dropped-fields", "saved-state"];
 pub struct Measured {
     /// The name that [`Meter::measure`] takes.
     pub name: String,
-    /// Time for a unit of fuel relative to the plain loop: of the registry's call, and of the program's work.
+    /// Time for a unit of fuel relative to the plain loop: of the registry's call, and of the
+    /// program's work.
     pub ratios: [f64; 2],
     /// The fuel of that work.
     pub fuel: u64,
@@ -48,7 +52,8 @@ impl Measured {
     /// Whether all is within its bound.
     #[must_use]
     pub fn is_bounded(&self) -> bool {
-        self.ratios.iter().all(|ratio| *ratio <= RATIO_MAX) && self.memory.iter().all(|share| *share <= 1.0)
+        self.ratios.iter().all(|ratio| *ratio <= RATIO_MAX)
+            && self.memory.iter().all(|share| *share <= 1.0)
     }
 
     /// Whether the program has used at least half of a call's fuel.
@@ -64,9 +69,14 @@ impl fmt::Display for Measured {
         let [kept, held] = memory.map(|share| share * 100.0);
         write!(
             f,
-            "{name:<24} registry {registry:4.1}×, work {work:4.1}× ({fuel:7} fuel), keeps {kept:3.0} %, holds {held:3.0} %"
+            "{name:<24} registry {registry:4.1}×, work {work:4.1}× ({fuel:7} fuel), keeps \
+             {kept:3.0} %, holds {held:3.0} %"
         )?;
-        if self.is_bounded() { Ok(()) } else { write!(f, ": BROKEN. Again: scripts/fuzz programs --input {name}") }
+        if self.is_bounded() {
+            Ok(())
+        } else {
+            write!(f, ": BROKEN. Again: scripts/fuzz programs --input {name}")
+        }
     }
 }
 
@@ -86,7 +96,10 @@ impl Default for Meter {
     fn default() -> Meter {
         let mut trial = Trial::default();
         let additions = "(local.set $i (i32.add (local.get $i) (i32.const 1)))".repeat(1_000);
-        let object = deploy(&mut trial, &Source::new(&[(WORK, &format!("(loop $l {additions} (br $l))"))]).module());
+        let object = deploy(
+            &mut trial,
+            &Source::new(&[(WORK, &format!("(loop $l {additions} (br $l))"))]).module(),
+        );
         Meter { plain: (trial, object), is_timed: true }
     }
 }
@@ -104,7 +117,8 @@ fn ns_per_fuel(trial: &Trial, work: impl Fn(&mut Trial) -> u64) -> f64 {
 }
 
 impl Meter {
-    /// A meter that measures only memory, and reports all ratios as zero. Times mean nothing unless all code is optimised.
+    /// A meter that measures only memory, and reports all ratios as zero. Times mean nothing unless
+    /// all code is optimised.
     #[must_use]
     pub fn of_memory() -> Meter {
         Meter { is_timed: false, ..Meter::default() }
@@ -116,7 +130,8 @@ impl Meter {
         ns_per_fuel(&self.plain.0, |trial| trial.call(self.plain.1, WORK, &[]).1).max(PLAIN_NS_MIN)
     }
 
-    /// Measures a case of [`written`], or the random module of a number. `None` if there is no such case.
+    /// Measures a case of [`written`], or the random module of a number. `None` if there is no such
+    /// case.
     #[must_use]
     pub fn measure(&self, name: &str) -> Option<Measured> {
         let measured = match COSTLY.iter().find(|(other, _)| *other == name) {
@@ -154,7 +169,8 @@ impl Meter {
         let arguments = [other.0, built_in(ShardAddress::ROOT).0].concat();
         let work = |trial: &mut Trial| trial.call(object, WORK, &arguments).1;
         let (fuel, held) = most_held(|| work(&mut trial.clone()));
-        // Memory costs a unit for 16 bytes. When it grows, the old bytes and room for twice as many are there at once.
+        // Memory costs a unit for 16 bytes. When it grows, the old bytes and room for twice as many
+        // are there at once.
         let bounds = [compiled_cost(module.len() as u64), (512 << 10) + 48 * fuel];
         let memory = [kept as f64 / bounds[0] as f64, held as f64 / bounds[1] as f64];
         let working = self.ratio(&trial, |trial| {
@@ -170,17 +186,22 @@ impl Meter {
             Source { fields, ..Source::new(&[]) }.module()
         };
         let [old, new] = match name {
-            "compared-types" => ["u8", "i8"]
-                .map(|of| described(&format!(r#"{{"tuple":[{}"u8"]}}"#, format!(r#""{of}","#).repeat(6_400)))),
+            "compared-types" => ["u8", "i8"].map(|of| {
+                described(&format!(r#"{{"tuple":[{}"u8"]}}"#, format!(r#""{of}","#).repeat(6_400)))
+            }),
             "dropped-fields" => ['a', 'b'].map(with_fields),
-            _ => [smt_attacks::empty_values().module(), Source::new(&[(0, "unreachable")]).module()],
+            _ => {
+                [smt_attacks::empty_values().module(), Source::new(&[(0, "unreachable")]).module()]
+            }
         };
         let mut trial = Trial::default();
         let (object, program) = (deploy(&mut trial, &old), trial.publish(&new).unwrap());
         (0..2).for_each(|_| drop(trial.call(object, WORK, &[])));
         let beginning = self.ratio(&trial, |trial| trial.upgrade(&object, &program).1);
-        let fuel = trial.upgrade(&object, &program).0.map_or(0, |_| trial.clone().finish_upgrade(object));
-        let steps = if fuel == 0 { 0.0 } else { self.ratio(&trial, |trial| trial.finish_upgrade(object)) };
+        let fuel =
+            trial.upgrade(&object, &program).0.map_or(0, |_| trial.clone().finish_upgrade(object));
+        let steps =
+            if fuel == 0 { 0.0 } else { self.ratio(&trial, |trial| trial.finish_upgrade(object)) };
         Measured { ratios: [beginning, steps], fuel, ..Measured::default() }
     }
 }

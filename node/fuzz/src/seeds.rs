@@ -30,8 +30,8 @@ use smt_types::hierarchy::global_root;
 use smt_types::message::{self, Message, NodeId};
 use smt_types::receipt::{AppliedPart, Receipt};
 use smt_types::{
-    Address, Bounded, Canonical, Digest, Epoch, NetworkId, ReplicaIndex, Seq, ShardAddress, SignedPayment, Signer as _,
-    SnapshotHeader, Succession,
+    Address, Bounded, Canonical, Digest, Epoch, NetworkId, ReplicaIndex, Seq, ShardAddress,
+    SignedPayment, Signer as _, SnapshotHeader, Succession,
 };
 use smt_wallet::keystore::{Cost, Keystore};
 use smt_wallet::secret::{Passphrase, Seed};
@@ -41,7 +41,8 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-/// Checks the stand-in signatures of simulated networks: targets are about bytes, and curves cost a hundred times as much.
+/// Checks the stand-in signatures of simulated networks: targets are about bytes, and curves cost a
+/// hundred times as much.
 pub(crate) const CHECKER: StandInChecker = StandInChecker;
 
 /// Three simulated shards of three.
@@ -50,7 +51,8 @@ pub(crate) fn shape() -> &'static Shape {
     SHAPE.get_or_init(|| smt_sim::shape::shape(1, 3))
 }
 
-/// What the first replica of the simulated network has after some seconds with payments, contested ones among them.
+/// What the first replica of the simulated network has after some seconds with payments, contested
+/// ones among them.
 pub(crate) struct State {
     pub(crate) node: NodeId,
     pub(crate) now: u64,
@@ -112,7 +114,11 @@ fn build() -> State {
     let head = ledger.held().unwrap().head(header, stored::decision(&place.store, epoch).unwrap());
     let chunks = Tree::ALL.map(|tree| ledger.held_chunk(tree, &path).unwrap());
     let rows = place.store.rows();
-    let rows = rows.map(|(column, key, value)| Write { column, key: key.to_vec(), value: Some(value.to_vec()) });
+    let rows = rows.map(|(column, key, value)| Write {
+        column,
+        key: key.to_vec(),
+        value: Some(value.to_vec()),
+    });
     State {
         node: place.id,
         now,
@@ -125,7 +131,8 @@ fn build() -> State {
     }
 }
 
-/// The global root, and under it a payment of the first shard, its payer (also with a link), and the number in its shared object.
+/// The global root, and under it a payment of the first shard, its payer (also with a link), and
+/// the number in its shared object.
 fn paths(lab: &Lab, paid: &SignedPayment) -> Vec<Vec<u8>> {
     let (replica, store) = (lab.replica(0), &lab.places[0].store);
     let (ledger, shard, slot) = (replica.ledger(), replica.me().shard, paid.payment.slot());
@@ -137,17 +144,32 @@ fn paths(lab: &Lab, paid: &SignedPayment) -> Vec<Vec<u8>> {
     let root = global_root(shard.level(), &leaves).unwrap();
     let place = light::Place::among(&headers, shard).unwrap();
     let accounts = ledger.accounts_at(epoch).unwrap().build().unwrap();
-    let account =
-        light::account(&place, &slot.payer, &accounts.account_proof(&slot.payer), &accounts.sums(&slot.payer));
+    let account = light::account(
+        &place,
+        &slot.payer,
+        &accounts.account_proof(&slot.payer),
+        &accounts.sums(&slot.payer),
+    );
     let (_, _, kept) = replica.joined(store, &paid.payment.id()).unwrap();
     let history = StoredHistory::new(store, epoch);
-    let shown = Body::stored(kept, store).unwrap().transactions(kept).unwrap().prove(&slot, &history).unwrap();
+    let shown = Body::stored(kept, store)
+        .unwrap()
+        .transactions(kept)
+        .unwrap()
+        .prove(&slot, &history)
+        .unwrap();
     let payment = light::payment(&place, &ledger.parts_at(epoch).unwrap(), paid, &shown);
     let (object, key) = (built_in(shard), COUNT.as_bytes());
-    let value = light::object(&place, &object, key, &ledger.object_proof(epoch, &object, key).unwrap());
-    let link = light::link(&history, &Succession::new(lab.shape.network.committees[0].clone()), Epoch(1));
+    let value =
+        light::object(&place, &object, key, &ledger.object_proof(epoch, &object, key).unwrap());
+    let link =
+        light::link(&history, &Succession::new(lab.shape.network.committees[0].clone()), Epoch(1));
     let linked = link.zip(account.clone()).map(|(link, account)| [link, account].concat());
-    [account, payment, value, linked].into_iter().flatten().map(|path| [&root.as_bytes()[..], &path].concat()).collect()
+    [account, payment, value, linked]
+        .into_iter()
+        .flatten()
+        .map(|path| [&root.as_bytes()[..], &path].concat())
+        .collect()
 }
 
 /// The seeds of a target.
@@ -160,7 +182,12 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
     match target {
         // Opens a stream with a body, gives room, pings, ends a stream, goes away.
         "multiplexer" => vec![
-            [&[0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 6][..], b"a body", &[0, 1, 0, 0, 0, 0, 0, 1, 0, 0, 1, 0]].concat(),
+            [
+                &[0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 6][..],
+                b"a body",
+                &[0, 1, 0, 0, 0, 0, 0, 1, 0, 0, 1, 0],
+            ]
+            .concat(),
             [
                 [0, 2, 0, 1, 0, 0, 0, 0, 0, 0, 0, 7],
                 [0, 0, 0, 8, 0, 0, 0, 1, 0, 0, 0, 0],
@@ -184,13 +211,19 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "address-book" => vec![book().to_toml().into_bytes()],
         "operator-file" => vec![operator().to_toml().into_bytes()],
         "key-file" => vec![written("new.key", |file| key_file().create(file).unwrap())],
-        "identity" => vec![format!("# A key.\nversion = 1\nidentity = \"{}\"\n", "07".repeat(32)).into_bytes()],
+        "identity" => vec![
+            format!("# A key.\nversion = 1\nidentity = \"{}\"\n", "07".repeat(32)).into_bytes(),
+        ],
         "settings" => vec![SETTINGS.as_bytes().to_vec()],
         "snapshot" => vec![written("new.snapshot", snapshot)],
-        "segment" | "segment-content" | "checkpoint" | "statement" => vec![crate::targets::archive::seed(target)],
+        "segment" | "segment-content" | "checkpoint" | "statement" => {
+            vec![crate::targets::archive::seed(target)]
+        }
         "wallet-key" => vec![written("wallet.key", wallet_key)],
         "wallet-payment" => vec![written("wallet.payment", wallet_payment)],
-        "addresses" => vec![written("addresses", |file| records().save(file.parent().unwrap()).unwrap())],
+        "addresses" => {
+            vec![written("addresses", |file| records().save(file.parent().unwrap()).unwrap())]
+        }
         "store-log" => vec![log()],
         "store-rows" => rows(),
         "proof-file" => vec![proof_file()],
@@ -199,7 +232,9 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
             let (_, paid, void) = smt_api::example::seq_proofs();
             vec![paid.to_bytes(), void.to_bytes()]
         }
-        "verifying-key" => smt_verify::CIRCUITS.iter().map(|circuit| circuit.key.to_vec()).collect(),
+        "verifying-key" => {
+            smt_verify::CIRCUITS.iter().map(|circuit| circuit.key.to_vec()).collect()
+        }
         "zkey" => vec![include_bytes!("../../../zk/tests/ceremony/triangle-4.zkey").to_vec()],
         "ptau" => vec![include_bytes!("../../../zk/tests/ceremony/phase1.ptau").to_vec()],
         "r1cs" => vec![include_bytes!("../../../circuits/vectors/triangle-4.r1cs").to_vec()],
@@ -224,7 +259,8 @@ fn hello(proof: &[u8]) -> Vec<u8> {
     let tag = dev().tag;
     let length = (proof.len() as u16).to_le_bytes();
     let (oldest, newest) = (tag.oldest.to_le_bytes(), tag.newest.to_le_bytes());
-    [&newest[..], &tag.network.to_le_bytes(), &tag.genesis, &[5; 32], &oldest, &length, proof].concat()
+    [&newest[..], &tag.network.to_le_bytes(), &tag.genesis, &[5; 32], &oldest, &length, proof]
+        .concat()
 }
 
 fn messages() -> Vec<Message> {
@@ -298,7 +334,11 @@ fn answers() -> Vec<sync::Answer> {
     let State { head, chunks: [accounts, objects], messages, .. } = state();
     let (outbox, parcels) = backlog();
     vec![
-        sync::Answer::Standing(sync::Standing { decided: Epoch(9), oldest: Epoch(1), held: Some(Epoch(8)) }),
+        sync::Answer::Standing(sync::Standing {
+            decided: Epoch(9),
+            oldest: Epoch(1),
+            held: Some(Epoch(8)),
+        }),
         sync::Answer::Head(Box::new(head.clone())),
         sync::Answer::Chunk(accounts.clone()),
         sync::Answer::Messages(messages.iter().take(2).cloned().collect()),
@@ -311,11 +351,14 @@ fn answers() -> Vec<sync::Answer> {
     ]
 }
 
-/// The first replica's outbox for the second shard, and its parcels, as if none of them were consumed.
+/// The first replica's outbox for the second shard, and its parcels, as if none of them were
+/// consumed.
 fn backlog() -> (Box<Outbox>, Stretch) {
     let (State { node, store, head, .. }, destination) = (state(), shape().shards[1]);
     let count = head.opening.links.with(destination).unwrap().sent.count;
-    let parcels = stored::stretch(store, smt_consensus::ports::Column::Outbox, destination, 0, count).unwrap();
+    let parcels =
+        stored::stretch(store, smt_consensus::ports::Column::Outbox, destination, 0, count)
+            .unwrap();
     let shown_by = links::own_header_for(store, node.shard, destination);
     (Box::new(Outbox { destination, consumed: 0, shown_by }), parcels)
 }
@@ -347,7 +390,8 @@ fn receipt() -> Receipt {
     let digest = stored::number(store, Epoch(0), node.replica, smt_types::BatchNumber(0)).unwrap();
     let (batch, _) = stored::batch(store, &digest).unwrap();
     let leaves: Vec<Digest> = batch.payments.iter().map(SignedPayment::leaf).collect();
-    let applied = stored::applied(store, &digest).into_iter().filter(|record| record.bits.get(0)).take(2);
+    let applied =
+        stored::applied(store, &digest).into_iter().filter(|record| record.bits.get(0)).take(2);
     let parts = applied.map(|record| AppliedPart {
         replica: record.replica,
         bits: record.bits,
@@ -375,7 +419,8 @@ fn book() -> AddressBook {
 }
 
 fn operator() -> Operator {
-    let replica = ("ada.example:9400".parse().unwrap(), ReplicaSecrets::development(SEED, replica(0)));
+    let replica =
+        ("ada.example:9400".parse().unwrap(), ReplicaSecrets::development(SEED, replica(0)));
     Operator::sign("ada".parse().unwrap(), &[replica]).unwrap()
 }
 
@@ -404,15 +449,26 @@ fn snapshot(file: &Path) {
 fn wallet_key(file: &Path) {
     let (store, name) = (Keystore::open(file.parent().unwrap()).unwrap(), "seed".parse().unwrap());
     let cost = Cost { memory_kib: 64, passes: 1, lanes: 1 };
-    store.create(&name, &Seed::new([7; 32]), &Passphrase::new("correct horse".to_owned()), cost).unwrap();
+    store
+        .create(&name, &Seed::new([7; 32]), &Passphrase::new("correct horse".to_owned()), cost)
+        .unwrap();
     std::fs::rename(store.path(&name), file).unwrap();
 }
 
 fn wallet_payment(file: &Path) {
     let key = smt_types::crypto::SecretKey::from_seed([7; 32]);
-    let payment = smt_types::Payment::new(NetworkId(7), key.public(), Seq(0), Address([8; 32]), smt_types::Amount(5));
-    std::fs::write(file, format!("{}\n{}\n", hex::encode(payment.sign(&key).to_bytes()), hex::encode("order 1")))
-        .unwrap();
+    let payment = smt_types::Payment::new(
+        NetworkId(7),
+        key.public(),
+        Seq(0),
+        Address([8; 32]),
+        smt_types::Amount(5),
+    );
+    std::fs::write(
+        file,
+        format!("{}\n{}\n", hex::encode(payment.sign(&key).to_bytes()), hex::encode("order 1")),
+    )
+    .unwrap();
 }
 
 /// The mark and the log of a store after some commits.
@@ -422,12 +478,15 @@ fn log() -> Vec<u8> {
     for number in 0..4u8 {
         let mut set = WriteSet::new();
         set.put(Column::Number, &[number], vec![number; 40]);
-        store.commit(set, if number == 2 { Durability::Synced } else { Durability::Buffered }).unwrap();
+        store
+            .commit(set, if number == 2 { Durability::Synced } else { Durability::Buffered })
+            .unwrap();
     }
     drop(store);
     let version = std::fs::read_to_string(dir.path().join("store/VERSION")).unwrap();
     let mark = version.lines().find_map(|line| line.strip_prefix("mark ")).unwrap();
-    let files = std::fs::read_dir(dir.path().join("store/db")).unwrap().map(|entry| entry.unwrap().path());
+    let files =
+        std::fs::read_dir(dir.path().join("store/db")).unwrap().map(|entry| entry.unwrap().path());
     let log = files.filter(|path| path.extension().is_some_and(|ext| ext == "log")).max().unwrap();
     [hex::decode(mark).unwrap(), std::fs::read(log).unwrap()].concat()
 }
@@ -445,10 +504,17 @@ fn rows() -> Vec<Vec<u8>> {
 fn proof_file() -> Vec<u8> {
     let keys = *smt_genesis::NetworkKey::development(1, 3).unwrap().keys.hash().as_bytes();
     let (genesis, global_root, oldest_us) = ([7; 32], [1; 32], 1_800_000_000_000_000);
-    let state = smt_verify::State { keys, genesis, global_root, supply: 1000, epochs: 5, oldest_us };
+    let state =
+        smt_verify::State { keys, genesis, global_root, supply: 1000, epochs: 5, oldest_us };
     // Alpha, beta and alpha again of a key: points of the right groups.
-    let proof = [&smt_verify::JOIN.key[..96], &smt_verify::JOIN.key[..32]].concat().try_into().unwrap();
-    let opening = smt_verify::Opening { network: 3, file: [3; 32], global_root, padding: smt_verify::padding(1, 3) };
+    let proof =
+        [&smt_verify::JOIN.key[..96], &smt_verify::JOIN.key[..32]].concat().try_into().unwrap();
+    let opening = smt_verify::Opening {
+        network: 3,
+        file: [3; 32],
+        global_root,
+        padding: smt_verify::padding(1, 3),
+    };
     smt_verify::ProofFile { state, proof, opening }.to_bytes()
 }
 

@@ -59,7 +59,8 @@ pub struct Session {
 }
 
 impl Session {
-    /// Runs the inputs of `corpus` as they are. No input of this session may take longer than `time_max`.
+    /// Runs the inputs of `corpus` as they are. No input of this session may take longer than
+    /// `time_max`.
     ///
     /// # Errors
     /// [`Broken`].
@@ -69,10 +70,18 @@ impl Session {
         seed: u64,
         time_max: Duration,
     ) -> Result<Session, Box<Broken>> {
-        // What targets share is made when one first needs it, and does not belong to the first input.
+        // What targets share is made when one first needs it, and does not belong to the first
+        // input.
         drop(catch_unwind(|| (target.read)(&[])));
         let (pool, known) = (Vec::new(), BTreeSet::new());
-        let mut session = Session { target, tally: Tally::default(), pool, known, random: Random(seed), time_max };
+        let mut session = Session {
+            target,
+            tally: Tally::default(),
+            pool,
+            known,
+            random: Random(seed),
+            time_max,
+        };
         for input in corpus {
             session.run(&input)?;
             session.pool.push(input);
@@ -101,7 +110,8 @@ impl Session {
     /// Runs one input; whether its answer is a new one.
     fn run(&mut self, input: &[u8]) -> Result<bool, Box<Broken>> {
         let target = self.target;
-        let broken = |what: String| Box::new(Broken { target: target.name, input: input.to_vec(), what });
+        let broken =
+            |what: String| Box::new(Broken { target: target.name, input: input.to_vec(), what });
         let started = Instant::now();
         let (answer, held) = most_held(|| catch_unwind(AssertUnwindSafe(|| (target.read)(input))));
         let took = started.elapsed();
@@ -127,7 +137,8 @@ impl Session {
         tally.held = tally.held.max(held);
         // Without the numbers in it: they differ from input to input.
         let (Ok(text) | Err(text)) = answer;
-        let plain: String = text.chars().filter(|letter| !letter.is_ascii_digit()).take(200).collect();
+        let plain: String =
+            text.chars().filter(|letter| !letter.is_ascii_digit()).take(200).collect();
         Ok(self.known.insert(plain))
     }
 }

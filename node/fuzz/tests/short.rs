@@ -1,4 +1,5 @@
-//! Runs each target on its corpus and some thousand mutated inputs, the same in each run. Measures costly and random programs.
+//! Runs each target on its corpus and some thousand mutated inputs, the same in each run. Measures
+//! costly and random programs.
 #![allow(missing_docs, reason = "tests")]
 
 use smt_attacks::{Source, WORK, deep_stack};
@@ -33,14 +34,17 @@ fn timed_no_input_stalls_a_decoder() {
 fn fuzz_decoders(time_max: Duration, with_mutations: bool) {
     let mut broken = Vec::new();
     for target in TARGETS {
-        let outcome = Session::new(target, corpus::read(target.name), 7, time_max).and_then(|mut session| {
-            // A corpus that nothing is taken of tests the first line of a decoder alone.
-            assert!(session.tally.taken > 0, "{}: nothing is taken", target.name);
-            let steps = if with_mutations { target.short } else { 0 };
-            (0..steps).try_for_each(|_| session.step()).map(|()| session)
-        });
+        let outcome =
+            Session::new(target, corpus::read(target.name), 7, time_max).and_then(|mut session| {
+                // A corpus that nothing is taken of tests the first line of a decoder alone.
+                assert!(session.tally.taken > 0, "{}: nothing is taken", target.name);
+                let steps = if with_mutations { target.short } else { 0 };
+                (0..steps).try_for_each(|_| session.step()).map(|()| session)
+            });
         match outcome {
-            Ok(session) => println!("{:<16} {:?}, {} answers", target.name, session.tally, session.answers()),
+            Ok(session) => {
+                println!("{:<16} {:?}, {} answers", target.name, session.tally, session.answers())
+            }
             Err(error) => broken.push(error.to_string()),
         }
     }
@@ -66,9 +70,11 @@ fn memory_given_back_counts_too() {
 
 /// Measures cases, and fails with all that exceed a bound.
 fn measure(meter: &Meter, names: impl Iterator<Item = String>) -> Vec<Measured> {
-    let all: Vec<Measured> = names.map(|name| meter.measure(&name).expect("the case exists")).collect();
+    let all: Vec<Measured> =
+        names.map(|name| meter.measure(&name).expect("the case exists")).collect();
     all.iter().for_each(|measured| println!("{measured}"));
-    let broken: Vec<String> = all.iter().filter(|measured| !measured.is_bounded()).map(Measured::to_string).collect();
+    let broken: Vec<String> =
+        all.iter().filter(|measured| !measured.is_bounded()).map(Measured::to_string).collect();
     assert!(broken.is_empty(), "{}", broken.join("\n"));
     all
 }
@@ -109,7 +115,8 @@ fn a_machine_without_memory_stops_instead_of_failing_a_call() {
         ..Source::new(&[(WORK, "(drop (table.grow (ref.null func) (i32.const 10000)))")])
     };
     let large = Source { pages: 100, ..Source::new(&[(WORK, "")]) };
-    let stops = |work: &mut dyn FnMut()| scarce(32 << 10, || catch_unwind(AssertUnwindSafe(work)).is_err());
+    let stops =
+        |work: &mut dyn FnMut()| scarce(32 << 10, || catch_unwind(AssertUnwindSafe(work)).is_err());
     for source in [growing, table, deep_stack(1_024)]
         .map(|source| Source { pages: 0, ..source })
         .into_iter()

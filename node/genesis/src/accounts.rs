@@ -1,9 +1,9 @@
-//! Load accounts: funded accounts of a development network for load tests. They are derived from the network's seed, so
-//! the load generator only needs to know their number.
+//! Load accounts: funded accounts of a development network for load tests. They are derived from
+//! the network's seed, so the load generator only needs to know their number.
 //!
-//! Index `i` defines one stream of keys for all shards. A shard's account is the first key of the stream whose address
-//! belongs to the shard. Searching the stream once for all n shards takes n · (1 + 1/2 + … + 1/n) keys; searching it
-//! for each shard would take n².
+//! Index `i` defines one stream of keys for all shards. A shard's account is the first key of the
+//! stream whose address belongs to the shard. Searching the stream once for all n shards takes n ·
+//! (1 + 1/2 + … + 1/n) keys; searching it for each shard would take n².
 
 use crate::keys::development_seed;
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
@@ -29,7 +29,8 @@ pub fn load_account(seed: u64, shard: ShardAddress, index: u32) -> SecretKey {
     }
 }
 
-/// Load account `index` of each shard of `level`, in shard order: as [`load_account`], with one search.
+/// Load account `index` of each shard of `level`, in shard order: as [`load_account`], with one
+/// search.
 #[must_use]
 pub fn load_accounts(seed: u64, level: u8, index: u32) -> Vec<SecretKey> {
     let keys = (0..u32::MAX).map(|attempt| candidate(seed, index, attempt));
@@ -40,14 +41,20 @@ fn candidate(seed: u64, index: u32, attempt: u32) -> SecretKey {
     SecretKey::from_seed(development_seed(seed, "load account", &(index, attempt)))
 }
 
-/// Addresses of the first `count` load accounts of all shards of `level`, computed on all cores. `progress` gets the
-/// number of streams done.
-pub(crate) fn addresses(seed: u64, level: u8, count: u32, mut progress: impl FnMut(u32)) -> Vec<Address> {
+/// Addresses of the first `count` load accounts of all shards of `level`, computed on all cores.
+/// `progress` gets the number of streams done.
+pub(crate) fn addresses(
+    seed: u64,
+    level: u8,
+    count: u32,
+    mut progress: impl FnMut(u32),
+) -> Vec<Address> {
     let mut addresses = Vec::new();
     let mut done = 0u32;
     while done < count {
         let end = done.saturating_add(CHUNK).min(count);
-        let walk = |index| load_accounts(seed, level, index).into_iter().map(|key| key.public().address());
+        let walk =
+            |index| load_accounts(seed, level, index).into_iter().map(|key| key.public().address());
         addresses.extend((done..end).into_par_iter().flat_map_iter(walk).collect::<Vec<_>>());
         done = end;
         progress(done);
@@ -79,8 +86,10 @@ mod tests {
 
     #[test]
     fn load_account_stays_what_it_is() {
-        // Existing networks have these accounts. If the derivation changed, their money would be lost.
-        let shown = ShardAddress::all(1).map(|shard| hex::encode(load_account(1, shard, 5).public().address().0));
+        // Existing networks have these accounts. If the derivation changed, their money would be
+        // lost.
+        let shown = ShardAddress::all(1)
+            .map(|shard| hex::encode(load_account(1, shard, 5).public().address().0));
         let shown: Vec<String> = shown.map(|address| address.chars().take(16).collect()).collect();
         assert_eq!(shown, ["2b7d14a06a2fc1ae", "88549c185e06c176", "b65dc485cd92c822"]);
     }

@@ -1,7 +1,8 @@
 //! The address book `network.toml`: the addresses and peer ids of a network's replicas.
 //!
-//! It has no secrets and need not be trusted: peers prove their identity, and the genesis has the committee's keys. It
-//! has one entry per replica. In a founded network, an entry also names the replica's operator and key file, for people to read.
+//! It has no secrets and need not be trusted: peers prove their identity, and the genesis has the
+//! committee's keys. It has one entry per replica. In a founded network, an entry also names the
+//! replica's operator and key file, for people to read.
 
 use crate::Name;
 use serde::{Deserialize, Serialize};
@@ -79,7 +80,9 @@ impl Host {
     pub fn multiaddr(&self) -> Multiaddr {
         let family = self.ip().map_or("dns", |ip| if ip.is_ipv4() { "ip4" } else { "ip6" });
         // `new` has checked all parts.
-        format!("/{family}/{}/tcp/{}", self.machine, self.port).parse().unwrap_or_else(|_| Multiaddr::empty())
+        format!("/{family}/{}/tcp/{}", self.machine, self.port)
+            .parse()
+            .unwrap_or_else(|_| Multiaddr::empty())
     }
 }
 
@@ -87,8 +90,8 @@ impl FromStr for Host {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Host, Self::Err> {
-        const FORM: &str =
-            "an address is HOST:PORT, such as node.example.org:9400, 192.0.2.1:9400 or [2001:db8::1]:9400";
+        const FORM: &str = "an address is HOST:PORT, such as node.example.org:9400, \
+                            192.0.2.1:9400 or [2001:db8::1]:9400";
         let host = match text.parse::<SocketAddr>() {
             Ok(addr) => Host::new(&addr.ip().to_string(), addr.port())?,
             Err(_) => {
@@ -97,8 +100,11 @@ impl FromStr for Host {
             }
         };
         let is_broadcast = |ip| ip == IpAddr::from([255; 4]);
-        if host.ip().is_some_and(|ip| ip.is_unspecified() || ip.is_multicast() || is_broadcast(ip)) {
-            return Err("an address must be that of one machine, at which the other operators reach it");
+        if host.ip().is_some_and(|ip| ip.is_unspecified() || ip.is_multicast() || is_broadcast(ip))
+        {
+            return Err(
+                "an address must be that of one machine, at which the other operators reach it",
+            );
         }
         Ok(host)
     }
@@ -239,28 +245,44 @@ impl AddressBook {
         let malformed = |detail: String| BookError::Malformed { file: file.to_owned(), detail };
         let bytes = smt_base::durable::read(file, BYTES_MAX).map_err(failed)?;
         let text = smt_base::text::decode(&bytes).map_err(|error| malformed(error.to_string()))?;
-        let table: toml::Table = toml::from_str(text).map_err(|error| malformed(error.to_string()))?;
+        let table: toml::Table =
+            toml::from_str(text).map_err(|error| malformed(error.to_string()))?;
         smt_base::version::check_toml(file, &bytes, VERSION)?;
-        let parsed: File = table.try_into().map_err(|error: toml::de::Error| malformed(error.to_string()))?;
+        let parsed: File =
+            table.try_into().map_err(|error: toml::de::Error| malformed(error.to_string()))?;
         AddressBook::parse(&parsed).map_err(malformed)
     }
 
     fn parse(file: &File) -> Result<AddressBook, String> {
-        let genesis_hash = Digest::from_hex(&file.genesis_hash).ok_or("genesis_hash is not 64 hex digits")?;
-        let (mut places, mut holders, mut peers) = (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
+        let genesis_hash =
+            Digest::from_hex(&file.genesis_hash).ok_or("genesis_hash is not 64 hex digits")?;
+        let (mut places, mut holders, mut peers) =
+            (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
         for Entry { shard, replica, operator, keys, peer_id, multiaddr, rpc } in &file.replica {
             let shard: ShardAddress = shard.parse().map_err(|error| format!("{error}"))?;
             let node = NodeId { shard, replica: ReplicaIndex(*replica) };
-            let wrong = |what: &str, text: &str, rule: &str| format!("{what} of replica {node} is {text:?}: {rule}");
-            let peer: PeerId = peer_id.parse().map_err(|_| wrong("peer_id", peer_id, "must be a libp2p peer id"))?;
-            let addr = Some(multiaddr).filter(|text| is_place(text)).and_then(|text| text.parse().ok());
-            let rule = "must be /ip4/ADDRESS/tcp/PORT, /ip6/ADDRESS/tcp/PORT or /dns4/NAME/tcp/PORT";
+            let wrong = |what: &str, text: &str, rule: &str| {
+                format!("{what} of replica {node} is {text:?}: {rule}")
+            };
+            let peer: PeerId = peer_id
+                .parse()
+                .map_err(|_| wrong("peer_id", peer_id, "must be a libp2p peer id"))?;
+            let addr =
+                Some(multiaddr).filter(|text| is_place(text)).and_then(|text| text.parse().ok());
+            let rule =
+                "must be /ip4/ADDRESS/tcp/PORT, /ip6/ADDRESS/tcp/PORT or /dns4/NAME/tcp/PORT";
             let addr = addr.ok_or_else(|| wrong("multiaddr", multiaddr, rule))?;
             let rpc = rpc.parse().map_err(|_| wrong("rpc", rpc, "must be ADDRESS:PORT"))?;
             match (operator.clone(), keys.clone()) {
-                (Some(operator), Some(keys)) if is_host(&keys) => drop(holders.insert(node, Holder { operator, keys })),
+                (Some(operator), Some(keys)) if is_host(&keys) => {
+                    drop(holders.insert(node, Holder { operator, keys }))
+                }
                 (None, None) => {}
-                _ => return Err(format!("replica {node} needs both operator and keys, a file's name, or neither")),
+                _ => {
+                    return Err(format!(
+                        "replica {node} needs both operator and keys, a file's name, or neither"
+                    ));
+                }
             }
             if !peers.insert(peer) {
                 return Err(wrong("peer_id", peer_id, "another replica has the same peer id"));
@@ -313,7 +335,12 @@ mod tests {
         };
         let places = shape.nodes().into_iter().map(listed).collect();
         (
-            AddressBook { genesis_hash: Digest([7; 32]), development: true, places, holders: BTreeMap::new() },
+            AddressBook {
+                genesis_hash: Digest([7; 32]),
+                development: true,
+                places,
+                holders: BTreeMap::new(),
+            },
             shape.genesis(),
         )
     }
@@ -360,8 +387,16 @@ mod tests {
             assert!(error.contains(word), "{word:?} is not in: {error}");
         }
         let peers: Vec<&str> = good.lines().filter(|line| line.starts_with("peer_id")).collect();
-        assert!(read(&good.replace(peers[1], peers[0])).unwrap_err().contains("another replica has the same"));
-        assert!(read(&good.replacen("replica = 1", "replica = 0", 1)).unwrap_err().contains("appears twice"));
+        assert!(
+            read(&good.replace(peers[1], peers[0]))
+                .unwrap_err()
+                .contains("another replica has the same")
+        );
+        assert!(
+            read(&good.replacen("replica = 1", "replica = 0", 1))
+                .unwrap_err()
+                .contains("appears twice")
+        );
     }
 
     #[test]
@@ -372,10 +407,22 @@ mod tests {
             ("[2001:DB8:0::1]:65534", "[2001:db8::1]:65534", "/ip6/2001:db8::1/tcp/65534"),
         ] {
             let host: Host = text.parse().unwrap();
-            assert_eq!((host.to_string().as_str(), host.multiaddr().to_string().as_str()), (written, addr));
+            assert_eq!(
+                (host.to_string().as_str(), host.multiaddr().to_string().as_str()),
+                (written, addr)
+            );
         }
-        for text in ["node", "node:0", "node:65535", ":1", "0.0.0.0:1", "[ff02::1]:1", "1.2.3.400:1", "::1:1", "a/b:1"]
-        {
+        for text in [
+            "node",
+            "node:0",
+            "node:65535",
+            ":1",
+            "0.0.0.0:1",
+            "[ff02::1]:1",
+            "1.2.3.400:1",
+            "::1:1",
+            "a/b:1",
+        ] {
             assert!(text.parse::<Host>().is_err(), "{text}");
         }
     }
@@ -385,9 +432,13 @@ mod tests {
         for text in ["/ip4/10.1.2.3/tcp/99", "/ip6/::1/tcp/7"] {
             assert_eq!(multiaddr(socket_addr(text).unwrap()).to_string(), text);
         }
-        for text in
-            ["", "/ip4/10.1.2.3/udp/99", "/ip6/10.1.2.3/tcp/9", "/ip4/1.2.3.4/tcp/9/p2p/x", "/ip4/1.2.3.4/tcp/70000"]
-        {
+        for text in [
+            "",
+            "/ip4/10.1.2.3/udp/99",
+            "/ip6/10.1.2.3/tcp/9",
+            "/ip4/1.2.3.4/tcp/9/p2p/x",
+            "/ip4/1.2.3.4/tcp/70000",
+        ] {
             assert_eq!(socket_addr(text), None, "{text}");
         }
     }

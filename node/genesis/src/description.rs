@@ -1,4 +1,5 @@
-//! A network's description: the TOML file that its coordinator writes. `docs/operate/network.md` explains the keys.
+//! A network's description: the TOML file that its coordinator writes. `docs/operate/network.md`
+//! explains the keys.
 //!
 //! It holds no secret, and names only public files, by paths relative to itself.
 
@@ -21,7 +22,8 @@ use std::path::{Path, PathBuf};
 /// Longest description, bytes. It has room for fewer accounts than a genesis.
 const BYTES_MAX: usize = 64 << 20;
 
-/// Replicas per shard unless the description names a number: the smallest committee that survives a dishonest member.
+/// Replicas per shard unless the description names a number: the smallest committee that survives a
+/// dishonest member.
 const REPLICAS_DEFAULT: u8 = 4;
 
 /// A description with the files that it names.
@@ -55,7 +57,8 @@ pub struct Description {
     pub currency: Option<Currency>,
     /// Its shielded pool.
     pub pool: Option<Box<NamedPool>>,
-    /// If it continues an old network: the genesis hash of that one, and what the operators have decided about its end.
+    /// If it continues an old network: the genesis hash of that one, and what the operators have
+    /// decided about its end.
     pub restart: Option<(Digest, Choices)>,
 }
 
@@ -132,8 +135,8 @@ impl Description {
     /// # Errors
     /// [`DescriptionError`].
     pub fn read(path: &Path) -> Result<Description, DescriptionError> {
-        let bytes =
-            durable::read(path, BYTES_MAX).map_err(|e| DescriptionError::Read("description", path.into(), e))?;
+        let bytes = durable::read(path, BYTES_MAX)
+            .map_err(|e| DescriptionError::Read("description", path.into(), e))?;
         let invalid = |detail| DescriptionError::Invalid(path.to_owned(), detail);
         let file = File::parse(&bytes).map_err(invalid)?;
         let mut description = file.check().map_err(invalid)?;
@@ -142,12 +145,15 @@ impl Description {
             description.operators.push((Operator::read(&path)?, path));
         }
         description.operators.sort_by(|(one, _), (other, _)| one.name().cmp(other.name()));
-        let key = |name: Option<PathBuf>| name.map(|name| read_key(&path.with_file_name(name))).transpose();
+        let key = |name: Option<PathBuf>| {
+            name.map(|name| read_key(&path.with_file_name(name))).transpose()
+        };
         let (step, join) = (key(file.verifying_key)?, key(file.join_verifying_key)?);
         description.verifying_keys = step.map(|step| Box::new(VerifyingKeys { step, join }));
         if let Some(name) = file.pool_key {
             let named = smt_pool::name_pool(&path.with_file_name(name), description.kind);
-            description.pool = Some(Box::new(named.map_err(|error| invalid(format!("pool_key: {error}")))?));
+            description.pool =
+                Some(Box::new(named.map_err(|error| invalid(format!("pool_key: {error}")))?));
         }
         Ok(description)
     }
@@ -158,35 +164,48 @@ impl File {
         let text = decode(bytes).map_err(|error| error.to_string())?;
         // Not the whole error, which quotes the line: the file may be a key file by mistake.
         toml::from_str(text).map_err(|error: toml::de::Error| {
-            let before = error.span().and_then(|span| text.get(..span.start)).filter(|before| !before.is_empty());
-            let line = before.map(|before| format!("line {}: ", before.split('\n').count())).unwrap_or_default();
+            let before = error
+                .span()
+                .and_then(|span| text.get(..span.start))
+                .filter(|before| !before.is_empty());
+            let line = before
+                .map(|before| format!("line {}: ", before.split('\n').count()))
+                .unwrap_or_default();
             line + &error.message().replace(char::is_control, " ")
         })
     }
 
     /// Everything but the other files.
     fn check(&self) -> Result<Description, String> {
-        let kind =
-            self.kind.parse().ok().filter(|kind| *kind != NetworkKind::Development).ok_or(
-                "kind must be \"test\" or \"value\"; a development network comes from `smt-node genesis --seed`",
-            )?;
-        let (replicas, epoch_ms) = (self.replicas.unwrap_or(REPLICAS_DEFAULT), self.epoch_ms.unwrap_or(1_000));
+        let kind = self.kind.parse().ok().filter(|kind| *kind != NetworkKind::Development).ok_or(
+            "kind must be \"test\" or \"value\"; a development network comes from `smt-node \
+             genesis --seed`",
+        )?;
+        let (replicas, epoch_ms) =
+            (self.replicas.unwrap_or(REPLICAS_DEFAULT), self.epoch_ms.unwrap_or(1_000));
         check_size(self.shards, replicas, epoch_ms)
             .map_err(|broken| format!("{} is {}: {}", broken.key, broken.value, broken.rule))?;
         if self.operators.len() > MAX_SEATS {
-            return Err(format!("operators has {} files, but at most {MAX_SEATS} are allowed", self.operators.len()));
+            return Err(format!(
+                "operators has {} files, but at most {MAX_SEATS} are allowed",
+                self.operators.len()
+            ));
         }
         // Errors and warnings repeat these names, and the description comes from somebody else.
         let is_plain = |name: &PathBuf| !name.to_string_lossy().contains(char::is_control);
-        let keys = [&self.verifying_key, &self.join_verifying_key, &self.pool_key].into_iter().flatten();
+        let keys =
+            [&self.verifying_key, &self.join_verifying_key, &self.pool_key].into_iter().flatten();
         if !self.operators.iter().chain(keys).all(is_plain) {
             return Err("the name of a file has a control character".to_owned());
         }
         if self.join_verifying_key.is_some() && self.verifying_key.is_none() {
-            return Err("join_verifying_key needs verifying_key, the key of the circuit Step".to_owned());
+            return Err(
+                "join_verifying_key needs verifying_key, the key of the circuit Step".to_owned()
+            );
         }
         if self.pool_key.is_some() && self.closed {
-            return Err("a closed network cannot have a pool_key, because it gives users no proofs of a pool's state"
+            return Err("a closed network cannot have a pool_key, because it gives users no \
+                        proofs of a pool's state"
                 .to_owned());
         }
         if self.faucet.is_some() && kind != NetworkKind::Test {
@@ -203,7 +222,11 @@ impl File {
             verifying_keys: None,
             pool: None,
             restart: self.restart.as_ref().map(|restart| restart.check(kind)).transpose()?,
-            faucet: self.faucet.as_ref().map(|faucet| address("faucet", &faucet.account, kind)).transpose()?,
+            faucet: self
+                .faucet
+                .as_ref()
+                .map(|faucet| address("faucet", &faucet.account, kind))
+                .transpose()?,
             accounts: self.balances(kind)?,
             limits: self.limits.wanted(kind)?,
             access: Access::closed_if(self.closed),
@@ -213,13 +236,18 @@ impl File {
     }
 
     fn balances(&self, kind: NetworkKind) -> Result<BTreeMap<Address, Amount>, String> {
-        if self.restart.is_none() && self.faucet.as_ref().is_some_and(|faucet| faucet.balance.is_none()) {
+        if self.restart.is_none()
+            && self.faucet.as_ref().is_some_and(|faucet| faucet.balance.is_none())
+        {
             return Err("faucet: missing field `balance`".to_owned());
         }
-        let faucet =
-            self.faucet.iter().filter_map(|Faucet { account, balance }| Some(("faucet", account, balance.as_ref()?)));
+        let faucet = self
+            .faucet
+            .iter()
+            .filter_map(|Faucet { account, balance }| Some(("faucet", account, balance.as_ref()?)));
         let mut balances = BTreeMap::new();
-        for (key, text, balance) in self.accounts.iter().map(|(text, amount)| ("accounts", text, amount)).chain(faucet)
+        for (key, text, balance) in
+            self.accounts.iter().map(|(text, amount)| ("accounts", text, amount)).chain(faucet)
         {
             if balances.insert(address(key, text, kind)?, Amount(*balance)).is_some() {
                 return Err(format!("{key}: the account {text} is given twice"));
@@ -229,9 +257,9 @@ impl File {
             }
         }
         if balances.is_empty() && self.restart.is_none() {
-            return Err(
-                "no account has money: add a table [accounts] with lines ADDRESS = AMOUNT, or a faucet".to_owned()
-            );
+            return Err("no account has money: add a table [accounts] with lines ADDRESS = \
+                        AMOUNT, or a faucet"
+                .to_owned());
         }
         Ok(balances)
     }
@@ -239,11 +267,14 @@ impl File {
     fn collectors(&self, kind: NetworkKind, level: u8) -> Result<Option<Vec<Address>>, String> {
         let hint = format!("`smt-node wallet new --kind {kind} --shard SHARD` makes one");
         let texts = match (&self.fee_accounts, self.limits.free) {
-            (Some(_), true) => return Err("a network with limits.free has no fee_accounts".to_owned()),
+            (Some(_), true) => {
+                return Err("a network with limits.free has no fee_accounts".to_owned());
+            }
             (Some(texts), false) => texts,
             (None, false) if kind == NetworkKind::Value => {
                 return Err(format!(
-                    "a network of value needs fee_accounts, the address of a key in each shard; {hint}"
+                    "a network of value needs fee_accounts, the address of a key in each shard; \
+                     {hint}"
                 ));
             }
             (None, _) => return Ok(None),
@@ -252,38 +283,65 @@ impl File {
         for text in texts {
             let address = address("fee_accounts", text, kind)?;
             if by_shard.insert(address.shard(level), address).is_some() {
-                return Err(format!("fee_accounts: {text} is the second account of shard {}", address.shard(level)));
+                return Err(format!(
+                    "fee_accounts: {text} is the second account of shard {}",
+                    address.shard(level)
+                ));
             }
         }
-        let of =
-            |shard| by_shard.remove(&shard).ok_or_else(|| format!("fee_accounts has no key of shard {shard}; {hint}"));
+        let of = |shard| {
+            by_shard
+                .remove(&shard)
+                .ok_or_else(|| format!("fee_accounts has no key of shard {shard}; {hint}"))
+        };
         ShardAddress::all(level).map(of).collect::<Result<_, _>>().map(Some)
     }
 }
 
 impl Restart {
     fn check(&self, kind: NetworkKind) -> Result<(Digest, Choices), String> {
-        let digest =
-            |key: &str, text: &str| Digest::from_hex(text).ok_or(format!("restart.{key}: expected 64 hex digits"));
-        let headers = self.headers.iter().map(|text| digest("headers", text)).collect::<Result<_, _>>()?;
-        // Only keys can bear a loss. An object's program keeps books of its own, which have to stay true.
-        let adjustment =
-            |(text, amount): (&String, &i64)| Ok::<_, String>((address("restart.adjustments", text, kind)?, *amount));
-        let adjustments = self.adjustments.as_ref().map(|all| all.iter().map(adjustment).collect()).transpose()?;
-        Ok((digest("continues", &self.continues)?, Choices { headers, adjustments, is_copy: false }))
+        let digest = |key: &str, text: &str| {
+            Digest::from_hex(text).ok_or(format!("restart.{key}: expected 64 hex digits"))
+        };
+        let headers =
+            self.headers.iter().map(|text| digest("headers", text)).collect::<Result<_, _>>()?;
+        // Only keys can bear a loss. An object's program keeps books of its own, which have to stay
+        // true.
+        let adjustment = |(text, amount): (&String, &i64)| {
+            Ok::<_, String>((address("restart.adjustments", text, kind)?, *amount))
+        };
+        let adjustments = self
+            .adjustments
+            .as_ref()
+            .map(|all| all.iter().map(adjustment).collect())
+            .transpose()?;
+        Ok((
+            digest("continues", &self.continues)?,
+            Choices { headers, adjustments, is_copy: false },
+        ))
     }
 }
 
 impl Limits {
     fn wanted(self, kind: NetworkKind) -> Result<Wanted, String> {
-        let Limits { free, fee, unit_price, units: units_max, fuel_per_second, bytes_per_second } = self;
+        let Limits { free, fee, unit_price, units: units_max, fuel_per_second, bytes_per_second } =
+            self;
         if free && kind == NetworkKind::Test {
-            return Err("limits.free: strangers use a test network, so it must have prices".to_owned());
+            return Err(
+                "limits.free: strangers use a test network, so it must have prices".to_owned()
+            );
         }
         if free && (fee, unit_price, units_max) != (None, None, None) {
             return Err("limits.free cannot be combined with fee, unit_price or units".to_owned());
         }
-        Ok(Wanted { is_public: !free, fuel_per_second, bytes_per_second, fee, unit_price, units_max })
+        Ok(Wanted {
+            is_public: !free,
+            fuel_per_second,
+            bytes_per_second,
+            fee,
+            unit_price,
+            units_max,
+        })
     }
 }
 
@@ -293,14 +351,16 @@ impl Limits {
 /// What is wrong with it. A text that is no address may be a secret, so it is not repeated.
 pub fn key_address(text: &str, kind: NetworkKind) -> Result<Address, String> {
     let (hrp, address) = Address::parse(text).map_err(|error| match error {
-        AddressError::Prefix => format!("addresses of this network begin with \"{}1\"", kind.hrp().as_str()),
+        AddressError::Prefix => {
+            format!("addresses of this network begin with \"{}1\"", kind.hrp().as_str())
+        }
         other => other.to_string(),
     })?;
     if hrp != kind.hrp() {
         let (wanted, found) = (kind.hrp().as_str(), hrp.as_str());
         return Err(format!(
-            "addresses of this network begin with \"{wanted}1\", not \"{found}1\". `smt-node wallet list --kind {kind}` shows your keys \
-             in that form"
+            "addresses of this network begin with \"{wanted}1\", not \"{found}1\". `smt-node \
+             wallet list --kind {kind}` shows your keys in that form"
         ));
     }
     if address.is_object() {
@@ -311,17 +371,26 @@ pub fn key_address(text: &str, kind: NetworkKind) -> Result<Address, String> {
 
 fn address(key: &str, text: &str, kind: NetworkKind) -> Result<Address, String> {
     key_address(text, kind).map_err(|why| {
-        let is_shown = text.starts_with("smt") && text.len() < 100 && text.bytes().all(|b| b.is_ascii_alphanumeric());
-        if is_shown { format!("{key}: {text}: {why}") } else { format!("{key}: expected an address: {why}") }
+        let is_shown = text.starts_with("smt")
+            && text.len() < 100
+            && text.bytes().all(|b| b.is_ascii_alphanumeric());
+        if is_shown {
+            format!("{key}: {text}: {why}")
+        } else {
+            format!("{key}: expected an address: {why}")
+        }
     })
 }
 
 fn read_key(file: &Path) -> Result<[u8; VERIFYING_KEY_BYTES], DescriptionError> {
     let bytes = durable::read(file, VERIFYING_KEY_BYTES);
-    let bytes = bytes.map_err(|error| DescriptionError::Read("verifying key", file.to_owned(), error))?;
+    let bytes =
+        bytes.map_err(|error| DescriptionError::Read("verifying key", file.to_owned(), error))?;
     bytes.try_into().map_err(|bytes: Vec<u8>| {
-        let detail =
-            format!("it has {} bytes instead of {VERIFYING_KEY_BYTES}, so it is no verifying key", bytes.len());
+        let detail = format!(
+            "it has {} bytes instead of {VERIFYING_KEY_BYTES}, so it is no verifying key",
+            bytes.len()
+        );
         DescriptionError::Invalid(file.to_owned(), detail)
     })
 }

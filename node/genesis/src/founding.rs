@@ -1,7 +1,7 @@
 //! From a description to a genesis and an address book.
 //!
-//! The result depends on nothing but the content of public files: not on their names or order, the time or the machine. So every operator
-//! can repeat the step and compare the genesis hash.
+//! The result depends on nothing but the content of public files: not on their names or order, the
+//! time or the machine. So every operator can repeat the step and compare the genesis hash.
 
 use crate::address_book::{AddressBook, Holder, Place};
 use crate::description::Description;
@@ -44,8 +44,8 @@ pub enum FoundingError {
     },
     /// The operators offer too few replicas.
     #[error(
-        "the network has {seats} seats, but its operators offer only {offered} replicas. Each shard needs {replicas}: add \
-         operators, or ask for more --seats"
+        "the network has {seats} seats, but its operators offer only {offered} replicas. Each \
+         shard needs {replicas}: add operators, or ask for more --seats"
     )]
     TooFew {
         /// Seats of all shards.
@@ -75,24 +75,33 @@ pub fn found(description: &Description) -> Result<Founded, FoundingError> {
 ///
 /// # Errors
 /// [`FoundingError`].
-pub fn found_after(description: &Description, old: Option<&LastCut>) -> Result<Founded, FoundingError> {
+pub fn found_after(
+    description: &Description,
+    old: Option<&LastCut>,
+) -> Result<Founded, FoundingError> {
     let Description { level, replicas, operators, .. } = description;
     check_distinct(operators)?;
-    let offered: Vec<usize> = operators.iter().map(|(operator, _)| operator.offers().len()).collect();
-    let dealt = seating::deal(*level, *replicas, &offered).ok_or_else(|| FoundingError::TooFew {
-        seats: ShardAddress::all(*level).count().saturating_mul(usize::from(*replicas)),
-        offered: offered.iter().sum(),
-        replicas: *replicas,
-    })?;
+    let offered: Vec<usize> =
+        operators.iter().map(|(operator, _)| operator.offers().len()).collect();
+    let dealt =
+        seating::deal(*level, *replicas, &offered).ok_or_else(|| FoundingError::TooFew {
+            seats: ShardAddress::all(*level).count().saturating_mul(usize::from(*replicas)),
+            offered: offered.iter().sum(),
+            replicas: *replicas,
+        })?;
     let (mut places, mut holders) = (BTreeMap::new(), BTreeMap::new());
     let mut committees: BTreeMap<ShardAddress, Vec<_>> = BTreeMap::new();
     for (node, (operator, index)) in dealt {
         let (operator, _) = operators.get(operator).expect("seats are dealt to these operators");
-        let Offer { host, peer, keys } = operator.offers().get(index).expect("seats are dealt to offered replicas");
+        let Offer { host, peer, keys } =
+            operator.offers().get(index).expect("seats are dealt to offered replicas");
         // Only the operator decides to open an endpoint to others.
         let rpc = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), host.rpc_port());
         places.insert(node, Place { peer: *peer, addr: host.multiaddr(), rpc });
-        holders.insert(node, Holder { operator: operator.name().clone(), keys: operator.name().key_file(index) });
+        holders.insert(
+            node,
+            Holder { operator: operator.name().clone(), keys: operator.name().key_file(index) },
+        );
         committees.entry(node.shard).or_default().push(keys.clone());
     }
     let committees = Bounded::truncated(committees.into_values().map(Bounded::truncated).collect());
@@ -107,7 +116,11 @@ pub fn found_after(description: &Description, old: Option<&LastCut>) -> Result<F
     };
     genesis.network = number(description, &genesis);
     let (_, genesis_hash) = network_of(&genesis)?;
-    Ok(Founded { genesis, book: AddressBook { genesis_hash, development: false, places, holders }, starts })
+    Ok(Founded {
+        genesis,
+        book: AddressBook { genesis_hash, development: false, places, holders },
+        starts,
+    })
 }
 
 /// Adds all that the description says beside committees and balances.
@@ -125,20 +138,28 @@ fn with_terms(genesis: Genesis, description: &Description, supply: Amount) -> Ge
         currency: description.currency,
         pool: description.pool.clone(),
         faucets: Bounded::truncated(description.faucet.into_iter().collect()),
-        fee_accounts: description.fee_accounts.clone().map_or(genesis.fee_accounts, Bounded::truncated),
+        fee_accounts: description
+            .fee_accounts
+            .clone()
+            .map_or(genesis.fee_accounts, Bounded::truncated),
         ..genesis
     }
 }
 
-/// Signatures name a network by its number, so different descriptions should get different ones. Through it, the genesis hash also changes
-/// with the names and addresses, which the genesis does not contain.
+/// Signatures name a network by its number, so different descriptions should get different ones.
+/// Through it, the genesis hash also changes with the names and addresses, which the genesis does
+/// not contain.
 fn number(description: &Description, unnumbered: &Genesis) -> NetworkId {
-    let operators: Vec<_> = description.operators.iter().map(|(operator, _)| operator.digest()).collect();
+    let operators: Vec<_> =
+        description.operators.iter().map(|(operator, _)| operator.digest()).collect();
     let all = ("network number", description.name.to_string(), operators, unnumbered.file_digest());
     let [a, b, c, d, ..] = hash::hash_of(Domain::GenesisFile, &all).0;
-    let mut numbers =
-        (0..=u32::MAX).map(|step| description.kind.number_from(u32::from_le_bytes([a, b, c, d]).wrapping_add(step)));
-    let is_new = |number: &NetworkId| unnumbered.ancestors().iter().all(|ancestor| ancestor.network != *number);
+    let mut numbers = (0..=u32::MAX).map(|step| {
+        description.kind.number_from(u32::from_le_bytes([a, b, c, d]).wrapping_add(step))
+    });
+    let is_new = |number: &NetworkId| {
+        unnumbered.ancestors().iter().all(|ancestor| ancestor.network != *number)
+    };
     numbers.find(is_new).expect("a network has fewer ancestors than its kind has numbers")
 }
 
@@ -148,12 +169,14 @@ fn number(description: &Description, unnumbered: &Genesis) -> NetworkId {
 /// [`FoundingError::Twice`].
 pub fn check_distinct(operators: &[(Operator, PathBuf)]) -> Result<(), FoundingError> {
     const KEYS: &str = "Each replica needs keys of its own, and each operator file is listed once";
-    const PORTS: &str = "Each replica takes two ports: that of its address, and the next one for JSON-RPC";
+    const PORTS: &str =
+        "Each replica takes two ports: that of its address, and the next one for JSON-RPC";
     let mut users: BTreeMap<String, String> = BTreeMap::new();
-    let mut claim = |what: String, user: &String, remedy| match users.insert(what.clone(), user.clone()) {
-        Some(first) => Err(FoundingError::Twice { what, first, second: user.clone(), remedy }),
-        None => Ok(()),
-    };
+    let mut claim =
+        |what: String, user: &String, remedy| match users.insert(what.clone(), user.clone()) {
+            Some(first) => Err(FoundingError::Twice { what, first, second: user.clone(), remedy }),
+            None => Ok(()),
+        };
     for (operator, file) in operators {
         let file = file.display().to_string();
         for (Offer { host, peer, keys }, number) in operator.offers().iter().zip(1..=usize::MAX) {

@@ -1,8 +1,9 @@
-//! A replica's secrets: `keys/NAME-N.key` of an operator, or `keys/SHARD-REPLICA.key` of a development network.
+//! A replica's secrets: `keys/NAME-N.key` of an operator, or `keys/SHARD-REPLICA.key` of a
+//! development network.
 //!
-//! The file is TOML with hex seeds. Only the owner may read it (mode 0600). It is not encrypted: a replica starts
-//! unattended, so a passphrase would have to be stored beside it. The three seeds are independent, so losing one key
-//! does not compromise the others.
+//! The file is TOML with hex seeds. Only the owner may read it (mode 0600). It is not encrypted: a
+//! replica starts unattended, so a passphrase would have to be stored beside it. The three seeds
+//! are independent, so losing one key does not compromise the others.
 
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use serde::Deserialize;
@@ -24,11 +25,13 @@ const BYTES_MAX: usize = 4096;
 /// A replica's secrets.
 #[derive(Clone)]
 pub struct KeyFile {
-    /// The replica. An operator's first keys are older than the genesis, which gives them their seat.
+    /// The replica. An operator's first keys are older than the genesis, which gives them their
+    /// seat.
     pub node: Option<NodeId>,
     /// Whether the keys are publicly known.
     pub development: bool,
-    /// For keys that were made later than the genesis, to replace those of the seat: the network's genesis hash.
+    /// For keys that were made later than the genesis, to replace those of the seat: the network's
+    /// genesis hash.
     pub joins: Option<Digest>,
     /// Its seeds.
     pub seeds: ReplicaSeeds,
@@ -110,7 +113,8 @@ impl KeyFile {
     /// # Errors
     /// [`KeyFileError::Io`], also if the file exists.
     pub fn create(&self, file: &Path) -> Result<(), KeyFileError> {
-        let failed = |source| KeyFileError::Io { operation: "writing", file: file.to_owned(), source };
+        let failed =
+            |source| KeyFileError::Io { operation: "writing", file: file.to_owned(), source };
         // Development keys follow from their seed.
         let is_derived = self.development && self.joins.is_none();
         let create = if is_derived { durable::create_unsynced } else { durable::create };
@@ -128,7 +132,9 @@ impl KeyFile {
         };
         line(format_args!("# Secret keys of a replica. Whoever has them can act as this replica."));
         if *development {
-            line(format_args!("# INSECURE: keys of a development network. Anybody can derive them from its seed."));
+            line(format_args!(
+                "# INSECURE: keys of a development network. Anybody can derive them from its seed."
+            ));
         }
         line(format_args!("version = {VERSION}"));
         line(format_args!("development = {development}"));
@@ -154,7 +160,8 @@ impl KeyFile {
     /// # Errors
     /// [`KeyFileError`].
     pub fn read(file: &Path) -> Result<KeyFile, KeyFileError> {
-        let failed = |source| KeyFileError::Io { operation: "reading", file: file.to_owned(), source };
+        let failed =
+            |source| KeyFileError::Io { operation: "reading", file: file.to_owned(), source };
         if durable::foreign_mode(file).map_err(failed)? != 0 {
             return Err(KeyFileError::TooOpen { file: file.to_owned() });
         }
@@ -163,7 +170,8 @@ impl KeyFile {
         let text = smt_base::text::decode(&bytes).map_err(|error| malformed(error.to_string()))?;
         smt_base::version::check_toml(file, &bytes, VERSION)?;
         // Only the message: the whole error quotes the line, and with it a secret.
-        let fields: Fields = toml::from_str(text).map_err(|error| malformed(error.message().to_owned()))?;
+        let fields: Fields =
+            toml::from_str(text).map_err(|error| malformed(error.message().to_owned()))?;
         let seed = |name: &str, text: &str| {
             let mut bytes = Zeroizing::new([0u8; 32]);
             match hex::decode_to_slice(smt_base::text::without_0x(text), bytes.as_mut()) {
@@ -173,7 +181,8 @@ impl KeyFile {
         };
         let node = match (&fields.shard, fields.replica) {
             (Some(shard), Some(replica)) => {
-                let shard: ShardAddress = shard.parse().map_err(|error| malformed(format!("shard: {error}")))?;
+                let shard: ShardAddress =
+                    shard.parse().map_err(|error| malformed(format!("shard: {error}")))?;
                 Some(NodeId { shard, replica: ReplicaIndex(replica) })
             }
             (None, None) if fields.joins.is_none() => None,
@@ -182,7 +191,12 @@ impl KeyFile {
         Ok(KeyFile {
             node,
             development: fields.development,
-            joins: fields.joins.as_ref().map(|text| seed("joins", text)).transpose()?.map(|hash| Digest(*hash)),
+            joins: fields
+                .joins
+                .as_ref()
+                .map(|text| seed("joins", text))
+                .transpose()?
+                .map(|hash| Digest(*hash)),
             seeds: ReplicaSeeds {
                 identity: seed("identity", &fields.identity)?,
                 ed25519: seed("ed25519", &fields.ed25519)?,
@@ -202,7 +216,13 @@ mod tests {
     fn key_file() -> KeyFile {
         let node = NodeId { shard: ShardAddress::new(2, 7).unwrap(), replica: ReplicaIndex(2) };
         let faucet = Some(Zeroizing::new([9; 32]));
-        KeyFile { node: Some(node), development: true, joins: None, seeds: ReplicaSeeds::development(3, node), faucet }
+        KeyFile {
+            node: Some(node),
+            development: true,
+            joins: None,
+            seeds: ReplicaSeeds::development(3, node),
+            faucet,
+        }
     }
 
     #[test]
@@ -218,7 +238,10 @@ mod tests {
         assert_eq!(*read.seeds.ed25519, *written.seeds.ed25519);
         assert_eq!(*read.seeds.babyjubjub, *written.seeds.babyjubjub);
         assert_eq!(read.faucet.as_deref(), written.faucet.as_deref());
-        assert!(matches!(written.create(&file), Err(KeyFileError::Io { operation: "writing", .. })));
+        assert!(matches!(
+            written.create(&file),
+            Err(KeyFileError::Io { operation: "writing", .. })
+        ));
         assert!(fs::read_to_string(&file).unwrap().contains("INSECURE"));
         fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).unwrap();
         let error = KeyFile::read(&file).err().unwrap();
@@ -248,6 +271,8 @@ mod tests {
             assert!(error.contains(word), "{word:?} is not in: {error}");
             assert!(!error.contains(&secret), "a secret is in: {error}");
         }
-        assert!(KeyFile::read(&dir.path().join("none")).err().unwrap().to_string().contains("none"));
+        assert!(
+            KeyFile::read(&dir.path().join("none")).err().unwrap().to_string().contains("none")
+        );
     }
 }

@@ -1,7 +1,7 @@
 //! A replica's secrets.
 //!
-//! The identity authenticates connections, and the consensus keys sign votes. They are independent: losing one does not
-//! compromise the other.
+//! The identity authenticates connections, and the consensus keys sign votes. They are independent:
+//! losing one does not compromise the other.
 
 use smt_gossip::{PeerId, SpawnError, keypair_from_seed};
 use smt_types::committee::ReplicaKeys;

@@ -5,7 +5,8 @@ use smt_types::limits::UNIT_BYTES;
 use smt_types::report::MAX_REPORT_BATCHES;
 use smt_types::{Amount, Genesis, Limits, Prices};
 
-/// Memory that an account takes at each replica of its shard, in bytes. A test of the ledger measures it.
+/// Memory that an account takes at each replica of its shard, in bytes. A test of the ledger
+/// measures it.
 const ACCOUNT_BYTES: u64 = 225;
 
 /// The storage of the two built-in objects together.
@@ -20,21 +21,25 @@ const ARRIVAL_BYTES: u64 = 3_072;
 /// Disk that a payment takes until it is pruned.
 const PAYMENT_DISK_BYTES: u64 = 900;
 
-/// The same for a batch, and for each member's records of it. At a low rate, each payment has a batch of its own.
+/// The same for a batch, and for each member's records of it. At a low rate, each payment has a
+/// batch of its own.
 const BATCH_DISK_BYTES: u64 = 700;
 const MEMBER_DISK_BYTES: u64 = 300;
 
 /// Payments a second for which the printed figures hold.
 const USUAL_PAYMENTS: u64 = 1_000;
 
-/// Memory of clients, pools, caches and recent cuts; disk of logs, and of files that RocksDB has not deleted yet.
+/// Memory of clients, pools, caches and recent cuts; disk of logs, and of files that RocksDB has
+/// not deleted yet.
 const OTHER_MEMORY: u64 = 3 << 30;
 const OTHER_DISK: u64 = 1 << 30;
 
-/// The highest default price of a unit on a development network: one of its funded accounts can buy 500.
+/// The highest default price of a unit on a development network: one of its funded accounts can
+/// buy 500.
 const AFFORDABLE: u64 = 2_000_000;
 
-/// The limits that a user has asked for. The rest is that of [`Limits::PUBLIC`] or [`Limits::DEVELOPMENT`], or follows from the supply.
+/// The limits that a user has asked for. The rest is that of [`Limits::PUBLIC`] or
+/// [`Limits::DEVELOPMENT`], or follows from the supply.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Wanted {
     /// Whether the network has prices, and the rates of a public one.
@@ -43,24 +48,31 @@ pub struct Wanted {
     pub fuel_per_second: Option<u64>,
     /// See [`Limits::bytes_per_second`].
     pub bytes_per_second: Option<u64>,
-    /// The fee. By default a hundredth of the price of a unit, because an account takes less than that share of a unit's memory.
+    /// The fee. By default a hundredth of the price of a unit, because an account takes less than
+    /// that share of a unit's memory.
     pub fee: Option<u64>,
-    /// The first price of a unit. By default the lowest round one at which the whole supply cannot buy all units of a shard.
+    /// The first price of a unit. By default the lowest round one at which the whole supply cannot
+    /// buy all units of a shard.
     pub unit_price: Option<u64>,
     /// See [`Prices::units_max`].
     pub units_max: Option<u32>,
 }
 
 impl Wanted {
-    /// The limits of a network with this supply. On a development network, storage stays affordable however large that is.
+    /// The limits of a network with this supply. On a development network, storage stays affordable
+    /// however large that is.
     #[must_use]
     pub fn limits(&self, supply: Amount, is_development: bool) -> Limits {
         let usual = if self.is_public { Limits::PUBLIC } else { Limits::DEVELOPMENT };
         let prices = usual.prices.map(|usual| {
             let units_max = self.units_max.unwrap_or(usual.units_max);
-            let exceeds =
-                |price: &u64| Prices { unit_price: Amount(*price), units_max, ..usual }.cost_of_all() > supply.0.into();
-            let round = (0..19).flat_map(|digits| [1u64, 2, 5].map(|first| first.saturating_mul(10u64.pow(digits))));
+            let exceeds = |price: &u64| {
+                Prices { unit_price: Amount(*price), units_max, ..usual }.cost_of_all()
+                    > supply.0.into()
+            };
+            let round = (0..19).flat_map(|digits| {
+                [1u64, 2, 5].map(|first| first.saturating_mul(10u64.pow(digits)))
+            });
             let safe = round.filter(exceeds).min().unwrap_or(u64::MAX);
             let affordable = if is_development { AFFORDABLE } else { u64::MAX };
             let unit_price = self.unit_price.unwrap_or(safe.min(affordable));
@@ -91,12 +103,14 @@ pub struct Bounds {
 }
 
 impl Bounds {
-    /// Those of the shard with the most accounts. `None` without prices, because then anybody can create accounts and objects.
+    /// Those of the shard with the most accounts. `None` without prices, because then anybody can
+    /// create accounts and objects.
     #[must_use]
     pub fn of(genesis: &Genesis) -> Option<Bounds> {
         let Limits { bytes_per_second, arrivals_max, prices, .. } = genesis.limits;
-        let shards =
-            genesis.accounts.chunk_by(|(one, _), (next, _)| one.shard(genesis.level) == next.shard(genesis.level));
+        let shards = genesis
+            .accounts
+            .chunk_by(|(one, _), (next, _)| one.shard(genesis.level) == next.shard(genesis.level));
         let accounts = u64::try_from(shards.map(<[_]>::len).max().unwrap_or(0)).unwrap_or(u64::MAX);
         let state = sum([
             (accounts, ACCOUNT_BYTES),
@@ -104,26 +118,32 @@ impl Bounds {
             (bytes_per_second, LANE_SECONDS),
             (arrivals_max.into(), ARRIVAL_BYTES),
         ]);
-        let members = genesis.committees.iter().map(|members| members.len() as u64).max().unwrap_or(0);
+        let members =
+            genesis.committees.iter().map(|members| members.len() as u64).max().unwrap_or(0);
         let batch_bytes = sum([(1, BATCH_DISK_BYTES), (members, MEMBER_DISK_BYTES)]);
         Some(Bounds { state, bytes_per_second, epoch_ms: genesis.epoch_ms, batch_bytes })
     }
 
-    /// Memory: the state, twice as much again while another replica fetches it, and all that does not depend on the genesis.
+    /// Memory: the state, twice as much again while another replica fetches it, and all that does
+    /// not depend on the genesis.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
         sum([(self.state, 3), (OTHER_MEMORY, 1)])
     }
 
-    /// What a store may have to retain however low `--retain-bytes` is, at so many payments a second.
+    /// What a store may have to retain however low `--retain-bytes` is, at so many payments a
+    /// second.
     fn window_bytes(&self, payments_per_second: u64) -> u64 {
         // A replica that serves its state keeps later epochs for 3.4 terms.
         let served_s = (self.state / 2_000_000).saturating_add(120).saturating_mul(34) / 10;
         let kept_s = served_s.max(u64::from(self.epoch_ms).saturating_mul(64) / 1_000);
-        let batches_max =
-            (MAX_REPORT_BATCHES as u64).saturating_mul(1_000).checked_div(self.epoch_ms.into()).unwrap_or(u64::MAX);
+        let batches_max = (MAX_REPORT_BATCHES as u64)
+            .saturating_mul(1_000)
+            .checked_div(self.epoch_ms.into())
+            .unwrap_or(u64::MAX);
         let batches = (payments_per_second.min(batches_max), self.batch_bytes);
-        let written = sum([(self.bytes_per_second, 1), (payments_per_second, PAYMENT_DISK_BYTES), batches]);
+        let written =
+            sum([(self.bytes_per_second, 1), (payments_per_second, PAYMENT_DISK_BYTES), batches]);
         written.saturating_mul(kept_s)
     }
 
@@ -155,11 +175,14 @@ pub fn explain_bounds(genesis: &Genesis) -> String {
     let line = |bounds: Bounds| {
         let million = ACCOUNT_BYTES.saturating_mul(3_000_000);
         let [memory, million, disk] =
-            [bounds.memory_bytes(), million, bounds.disk_bytes(0, USUAL_PAYMENTS)].map(|bytes| size(bytes.into()));
+            [bounds.memory_bytes(), million, bounds.disk_bytes(0, USUAL_PAYMENTS)]
+                .map(|bytes| size(bytes.into()));
         let retention = bounds.retention();
         format!(
-            "  replicas  need at most {memory} of memory, plus {million} for each million further accounts in their shard,\n            \
-             and {disk} of disk at {USUAL_PAYMENTS} payments a second, with --retain-bytes {retention} or less. Without it, the disk fills up\n"
+            "  replicas  need at most {memory} of memory, plus {million} for each million further \
+             accounts in their shard,\n            and {disk} of disk at {USUAL_PAYMENTS} \
+             payments a second, with --retain-bytes {retention} or less. Without it, the disk \
+             fills up\n"
         )
     };
     Bounds::of(genesis).map(line).unwrap_or_default()
@@ -169,36 +192,48 @@ pub fn explain_bounds(genesis: &Genesis) -> String {
 #[must_use]
 pub fn explain(limits: &Limits, supply: Amount) -> String {
     let (fuel, bytes) = (limits.fuel_per_second, size(limits.bytes_per_second.into()));
-    let rates = format!("  objects   use at most {fuel} fuel and store at most {bytes} a second, in each shard\n");
+    let rates = format!(
+        "  objects   use at most {fuel} fuel and store at most {bytes} a second, in each shard\n"
+    );
     let Some(prices @ Prices { fee, unit_price, units_max }) = limits.prices else {
         return rates
-            + "  prices    none: anybody can fill the memory with accounts and objects, so let only people you trust use it\n";
+            + "  prices    none: anybody can fill the memory with accounts and objects, so let \
+               only people you trust use it\n";
     };
-    let (unit, all) = (size(UNIT_BYTES.into()), size(u128::from(units_max).saturating_mul(UNIT_BYTES.into())));
+    let (unit, all) =
+        (size(UNIT_BYTES.into()), size(u128::from(units_max).saturating_mul(UNIT_BYTES.into())));
     let cost = prices.cost_of_all();
-    let reach = if cost > supply.0.into() { "more than the supply" } else { "WHICH THE SUPPLY CAN PAY" };
+    let reach =
+        if cost > supply.0.into() { "more than the supply" } else { "WHICH THE SUPPLY CAN PAY" };
     let daily = supply.0.div_ceil(1_000_000).max(fee.0);
-    let growth = size(u128::from(daily.checked_div(fee.0).unwrap_or(0)).saturating_mul(ACCOUNT_BYTES.into()));
+    let growth = size(
+        u128::from(daily.checked_div(fee.0).unwrap_or(0)).saturating_mul(ACCOUNT_BYTES.into()),
+    );
     let accounts = supply.0.checked_div(fee.0).unwrap_or(0);
     let most = size(u128::from(accounts).saturating_mul(ACCOUNT_BYTES.into()));
     let full_second = sum([(fuel, 1), (limits.bytes_per_second, BYTE_GAS)]);
     let full_second = prices.price_of_gas(full_second).unwrap_or(Amount(u64::MAX));
     format!(
-        "{rates}  calls     cost gas: their fuel, and {BYTE_GAS} for each byte. {fee} base units buy {FEE_GAS} gas,\n            \
-         so using all of a shard's fuel and bytes costs {full_second} a second\n  \
-         storage   {units_max} units of {unit} in each shard, {all}. A unit locks {unit_price} base units at first, and twice as much\n            \
-         with each sixteenth that is in use. All units of a shard lock {cost}, {reach}\n  \
-         payments  cost a fee of {fee}, which goes to the fee account of the payer's shard\n  \
-         accounts  take {ACCOUNT_BYTES} bytes for ever, and each has cost a fee. So they grow by at most {growth} a day\n            \
-         for each {daily} base units a day that strangers get. At this fee, the supply pays for\n            \
-         {accounts} accounts, which take {most}. A higher fee allows fewer\n"
+        "{rates}  calls     cost gas: their fuel, and {BYTE_GAS} for each byte. {fee} base units \
+         buy {FEE_GAS} gas,\n            so using all of a shard's fuel and bytes costs \
+         {full_second} a second\n  storage   {units_max} units of {unit} in each shard, {all}. A \
+         unit locks {unit_price} base units at first, and twice as much\n            with each \
+         sixteenth that is in use. All units of a shard lock {cost}, {reach}\n  payments  cost a \
+         fee of {fee}, which goes to the fee account of the payer's shard\n  accounts  take \
+         {ACCOUNT_BYTES} bytes for ever, and each has cost a fee. So they grow by at most \
+         {growth} a day\n            for each {daily} base units a day that strangers get. At \
+         this fee, the supply pays for\n            {accounts} accounts, which take {most}. A \
+         higher fee allows fewer\n"
     )
 }
 
 /// Bytes in the largest unit that leaves two digits, rounded up.
 fn size(bytes: u128) -> String {
-    let fits = |(shift, _): &(u32, &str)| bytes >> shift >= 10 || (bytes > 0 && bytes.trailing_zeros() >= *shift);
-    let (shift, unit) = [(30, "GiB"), (20, "MiB"), (10, "KiB")].into_iter().find(fits).unwrap_or((0, "bytes"));
+    let fits = |(shift, _): &(u32, &str)| {
+        bytes >> shift >= 10 || (bytes > 0 && bytes.trailing_zeros() >= *shift)
+    };
+    let (shift, unit) =
+        [(30, "GiB"), (20, "MiB"), (10, "KiB")].into_iter().find(fits).unwrap_or((0, "bytes"));
     format!("{} {unit}", bytes.div_ceil(1 << shift))
 }
 
@@ -212,7 +247,10 @@ mod tests {
         let free = crate::Shape::new(1, 3, 1, 1_000);
         let text = explain_bounds(&crate::Shape { public_limits: true, ..free }.genesis());
         assert!(text.contains("12 GiB of memory") && text.contains("64 GiB of disk"), "{text}");
-        assert!(text.contains("644 MiB for each million") && text.contains("--retain-bytes 35GiB"), "{text}");
+        assert!(
+            text.contains("644 MiB for each million") && text.contains("--retain-bytes 35GiB"),
+            "{text}"
+        );
         assert!(Bounds::of(&free.genesis()).is_none());
     }
 
@@ -226,11 +264,22 @@ mod tests {
             assert!(explain(&limits, supply).contains("more than the supply"));
         }
         let usual = public.limits(Amount(9_010_000_000_000), true);
-        assert_eq!(usual.prices, Some(Prices { fee: Amount(1_000), unit_price: Amount(100_000), units_max: 1 << 15 }));
+        assert_eq!(
+            usual.prices,
+            Some(Prices { fee: Amount(1_000), unit_price: Amount(100_000), units_max: 1 << 15 })
+        );
         assert_eq!(usual.prices.unwrap().cost_of_all(), 100_000 * 2_048 * 65_535);
         let text = explain(&usual, Amount(9_010_000_000_000));
-        assert!(text.contains("units of 64 KiB in each shard, 2 GiB") && text.contains("1980 KiB a day"), "{text}");
-        assert!(text.contains("1000 base units buy 2000000 gas") && text.contains("costs 100332 a second"), "{text}");
+        assert!(
+            text.contains("units of 64 KiB in each shard, 2 GiB")
+                && text.contains("1980 KiB a day"),
+            "{text}"
+        );
+        assert!(
+            text.contains("1000 base units buy 2000000 gas")
+                && text.contains("costs 100332 a second"),
+            "{text}"
+        );
         let rich = public.limits(Amount(1 << 60), true);
         assert_eq!(rich.prices.unwrap().unit_price, Amount(AFFORDABLE));
         assert!(explain(&rich, Amount(1 << 60)).contains("THE SUPPLY CAN PAY"));

@@ -13,11 +13,14 @@ impl FromStr for Name {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Name, Self::Err> {
-        let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
-        if (1..=32).contains(&text.len()) && text.bytes().all(is_allowed) && !text.starts_with('-') {
+        let is_allowed =
+            |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+        if (1..=32).contains(&text.len()) && text.bytes().all(is_allowed) && !text.starts_with('-')
+        {
             return Ok(Name(text.to_owned()));
         }
-        Err("a name has 1 to 32 lowercase letters, digits and hyphens, and does not begin with a hyphen")
+        Err("a name has 1 to 32 lowercase letters, digits and hyphens, and does not begin with a \
+             hyphen")
     }
 }
 

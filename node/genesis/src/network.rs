@@ -26,8 +26,9 @@ pub enum NetworkError {
 
 /// The network and the genesis hash, computed from the genesis.
 ///
-/// Takes about a millisecond per shard and one hash per account. Above 27 shards it leaves the proofs of possession to
-/// [`check_possession`], because they take a millisecond per replica. A false one could harm only its own shard.
+/// Takes about a millisecond per shard and one hash per account. Above 27 shards it leaves the
+/// proofs of possession to [`check_possession`], because they take a millisecond per replica. A
+/// false one could harm only its own shard.
 ///
 /// # Errors
 /// [`NetworkError`].
@@ -66,7 +67,10 @@ pub fn committees(genesis: &Genesis) -> Result<Vec<Committee>, GenesisError> {
     build_committees(genesis, false)
 }
 
-fn build_committees(genesis: &Genesis, checks_possession: bool) -> Result<Vec<Committee>, GenesisError> {
+fn build_committees(
+    genesis: &Genesis,
+    checks_possession: bool,
+) -> Result<Vec<Committee>, GenesisError> {
     if genesis.level <= DISTRICT_LEVELS {
         // Too few to start threads for.
         return genesis.check();
@@ -75,7 +79,8 @@ fn build_committees(genesis: &Genesis, checks_possession: bool) -> Result<Vec<Co
     let build = if checks_possession { Committee::new } else { Committee::assume_possessed };
     let shards: Vec<_> = ShardAddress::all(genesis.level).zip(genesis.committees.iter()).collect();
     let built = shards.into_par_iter().map(|(shard, keys)| {
-        build(genesis.network, shard, keys.to_vec()).map_err(|error| GenesisError::Committee(shard, error))
+        build(genesis.network, shard, keys.to_vec())
+            .map_err(|error| GenesisError::Committee(shard, error))
     });
     built.collect()
 }

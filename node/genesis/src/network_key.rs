@@ -1,8 +1,10 @@
-//! The keys that a network's proofs are made and checked with: that of `Step`, and that of `Join` if one `Step` cannot cover the network.
+//! The keys that a network's proofs are made and checked with: that of `Step`, and that of `Join`
+//! if one `Step` cannot cover the network.
 //!
-//! The genesis hash covers their hash. A development network uses the built-in keys, with which anybody can forge proofs.
-//! A network of value has either no keys, or keys from ceremonies, stored in its genesis file.
-//! A test network may also have keys that its coordinator has made alone. [`Trust`] says whom a reader of proofs relies on.
+//! The genesis hash covers their hash. A development network uses the built-in keys, with which
+//! anybody can forge proofs. A network of value has either no keys, or keys from ceremonies, stored
+//! in its genesis file. A test network may also have keys that its coordinator has made alone.
+//! [`Trust`] says whom a reader of proofs relies on.
 
 use ark_bn254::Bn254;
 use ark_serialize::CanonicalDeserialize as _;
@@ -14,7 +16,8 @@ use smt_verify::{Circuit, JOIN, MaxGap, Refused, Verified, VerifyingKey};
 use smt_zk::{Keys, recursion};
 use std::fmt;
 
-/// A network's checked keys as readers need them: for the proof of the whole network, whatever its shape.
+/// A network's checked keys as readers need them: for the proof of the whole network, whatever its
+/// shape.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LightKey {
     /// The hash of the keys, as the genesis hash and each claim have it.
@@ -54,8 +57,8 @@ impl CircuitKey {
     }
 }
 
-/// Who could forge proofs under a key, and so whom their reader trusts. The key itself tells, so this is known offline.
-/// The weakest comes first.
+/// Who could forge proofs under a key, and so whom their reader trusts. The key itself tells, so
+/// this is known offline. The weakest comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Trust {
     /// A built-in key, whose secrets are public.
@@ -83,12 +86,12 @@ impl fmt::Display for Trust {
         f.write_str(match self {
             Trust::Everybody => "development network: anybody can forge such a proof",
             Trust::Coordinator => {
-                "you trust the network's committees and its coordinator, who made the key for proofs alone and can forge them if its \
-                 secrets were kept"
+                "you trust the network's committees and its coordinator, who made the key for \
+                 proofs alone and can forge them if its secrets were kept"
             }
             Trust::Ceremony => {
-                "you trust the network's committees, and that the key for proofs is from a ceremony in which at least one participant \
-                 deleted their secret"
+                "you trust the network's committees, and that the key for proofs is from a \
+                 ceremony in which at least one participant deleted their secret"
             }
         })
     }
@@ -106,23 +109,31 @@ pub enum NetworkKeyError {
     Circuit(#[from] recursion::KeyError),
     /// It is a development key.
     #[error(
-        "anybody can forge proofs for this verifying key: it is a development key, or its ceremony began with a public secret"
+        "anybody can forge proofs for this verifying key: it is a development key, or its \
+         ceremony began with a public secret"
     )]
     Development,
     /// One person has made it, and the network's money is real.
     #[error(
-        "one person has made this verifying key with `smt-node zk setup` and could forge proofs; that is for test networks only, \
-         and a network of value needs a key from a ceremony"
+        "one person has made this verifying key with `smt-node zk setup` and could forge proofs; \
+         that is for test networks only, and a network of value needs a key from a ceremony"
     )]
     Coordinator,
     /// The network needs `Join`, and has no key for it.
-    #[error("a network of more than {0} shards also needs a key for the circuit join; name it as join_verifying_key")]
+    #[error(
+        "a network of more than {0} shards also needs a key for the circuit join; name it as \
+         join_verifying_key"
+    )]
     NoJoin(u32),
     /// The network has a key for `Join`, and no use for it.
-    #[error("a network of up to {0} shards does not use the circuit join; remove join_verifying_key")]
+    #[error(
+        "a network of up to {0} shards does not use the circuit join; remove join_verifying_key"
+    )]
     NeedlessJoin(u32),
     /// One key is named for both circuits.
-    #[error("verifying_key and join_verifying_key are the same key, but each circuit needs its own")]
+    #[error(
+        "verifying_key and join_verifying_key are the same key, but each circuit needs its own"
+    )]
     SameKey,
     /// No circuit fits the network's shape.
     #[error("there is no circuit for {shards} shards with {replicas} replicas each")]
@@ -135,14 +146,18 @@ pub enum NetworkKeyError {
 }
 
 impl LightKey {
-    /// A network's keys; `None` if the network is not proven. Built-in keys need no hashing, so they are quick.
+    /// A network's keys; `None` if the network is not proven. Built-in keys need no hashing, so
+    /// they are quick.
     ///
     /// # Errors
     /// [`NetworkKeyError`] if the genesis has invalid keys, or not those that its shape needs.
     pub fn of(genesis: &Genesis) -> Result<Option<LightKey>, NetworkKeyError> {
         let circuits = Circuits::of(genesis);
         let Some(bytes) = genesis.verifying_keys() else {
-            return Ok(circuits.ok().filter(|_| genesis.is_development()).and_then(Circuits::built_in));
+            return Ok(circuits
+                .ok()
+                .filter(|_| genesis.is_development())
+                .and_then(Circuits::built_in));
         };
         let key = circuits?.own(bytes)?;
         if key.trust == Trust::Coordinator && genesis.kind() == NetworkKind::Value {
@@ -157,7 +172,8 @@ impl LightKey {
     /// [`NetworkKeyError`] for keys that allow forgery, development keys included.
     pub fn checked(bytes: &VerifyingKeys) -> Result<LightKey, NetworkKeyError> {
         let (step, step_trust) = hash_and_trust(&bytes.step)?;
-        let (join, join_trust) = bytes.join.as_ref().map_or(Ok((Field::ZERO, step_trust)), hash_and_trust)?;
+        let (join, join_trust) =
+            bytes.join.as_ref().map_or(Ok((Field::ZERO, step_trust)), hash_and_trust)?;
         if step == join {
             return Err(NetworkKeyError::SameKey);
         }
@@ -177,22 +193,39 @@ impl LightKey {
     ///
     /// # Errors
     /// [`Refused`].
-    pub fn verify_within(&self, file: &[u8], genesis: &Digest, max_gap: MaxGap) -> Result<Verified, Refused> {
+    pub fn verify_within(
+        &self,
+        file: &[u8],
+        genesis: &Digest,
+        max_gap: MaxGap,
+    ) -> Result<Verified, Refused> {
         smt_verify::verify_under_within(&self.top, self.hash.as_bytes(), file, &genesis.0, max_gap)
     }
 
-    fn new(bytes: VerifyingKeys, hashes: [Field; 2], trust: Trust) -> Result<LightKey, NetworkKeyError> {
-        Ok(LightKey { hash: poseidon(&hashes), trust, top: VerifyingKey::read(bytes.top())?, bytes: Box::new(bytes) })
+    fn new(
+        bytes: VerifyingKeys,
+        hashes: [Field; 2],
+        trust: Trust,
+    ) -> Result<LightKey, NetworkKeyError> {
+        Ok(LightKey {
+            hash: poseidon(&hashes),
+            trust,
+            top: VerifyingKey::read(bytes.top())?,
+            bytes: Box::new(bytes),
+        })
     }
 }
 
 impl NetworkKey {
-    /// A network's keys; `None` if the network is not proven. This hashes the keys, so keep the result.
+    /// A network's keys; `None` if the network is not proven. This hashes the keys, so keep the
+    /// result.
     ///
     /// # Errors
     /// As [`LightKey::of`].
     pub fn of(genesis: &Genesis) -> Result<Option<NetworkKey>, NetworkKeyError> {
-        LightKey::of(genesis)?.map(|light| NetworkKey::new(Circuits::of(genesis)?, light)).transpose()
+        LightKey::of(genesis)?
+            .map(|light| NetworkKey::new(Circuits::of(genesis)?, light))
+            .transpose()
     }
 
     /// The built-in development keys for this shape, if there are circuits for it.
@@ -206,7 +239,11 @@ impl NetworkKey {
     ///
     /// # Errors
     /// [`NetworkKeyError`].
-    pub fn own(level: u8, replicas: usize, bytes: &VerifyingKeys) -> Result<NetworkKey, NetworkKeyError> {
+    pub fn own(
+        level: u8,
+        replicas: usize,
+        bytes: &VerifyingKeys,
+    ) -> Result<NetworkKey, NetworkKeyError> {
         let circuits = Circuits::new(level, replicas)?;
         NetworkKey::new(circuits, circuits.own(bytes)?)
     }
@@ -214,7 +251,9 @@ impl NetworkKey {
     /// The circuit that proves a triangle.
     #[must_use]
     pub fn circuit(&self, triangle: ShardAddress) -> CircuitKey {
-        self.join.filter(|_| triangle.level() < self.keys.tiling().step_level()).unwrap_or(self.step)
+        self.join
+            .filter(|_| triangle.level() < self.keys.tiling().step_level())
+            .unwrap_or(self.step)
     }
 
     /// `Step`, and then `Join` if the network needs it.
@@ -237,8 +276,16 @@ impl NetworkKey {
     }
 
     fn new(circuits: Circuits, light: LightKey) -> Result<NetworkKey, NetworkKeyError> {
-        let keys = Keys::new(circuits.tiling, &light.bytes.step, light.bytes.join.as_ref().map(|key| key.as_slice()))?;
-        let named = |name, vk_hash| CircuitKey { name, vk_hash, is_built_in: light.trust == Trust::Everybody };
+        let keys = Keys::new(
+            circuits.tiling,
+            &light.bytes.step,
+            light.bytes.join.as_ref().map(|key| key.as_slice()),
+        )?;
+        let named = |name, vk_hash| CircuitKey {
+            name,
+            vk_hash,
+            is_built_in: light.trust == Trust::Everybody,
+        };
         let step = named(circuits.step.name, keys.step_hash());
         let join = keys.join_hash().map(|hash| named(JOIN.name, hash));
         Ok(NetworkKey { keys, light, step, join })
@@ -262,19 +309,23 @@ impl Circuits {
     }
 
     fn new(level: u8, replicas: usize) -> Result<Circuits, NetworkKeyError> {
-        let shape = NetworkKeyError::Shape { shards: 3usize.saturating_pow(u32::from(level)), replicas };
-        let (tiling, step) = Tiling::new(level, replicas).zip(smt_verify::step_circuit(replicas)).ok_or(shape)?;
+        let shape =
+            NetworkKeyError::Shape { shards: 3usize.saturating_pow(u32::from(level)), replicas };
+        let (tiling, step) =
+            Tiling::new(level, replicas).zip(smt_verify::step_circuit(replicas)).ok_or(shape)?;
         Ok(Circuits { tiling, step })
     }
 
     fn built_in(self) -> Option<LightKey> {
         let join = self.tiling.has_joins().then_some(&JOIN);
         let bytes = VerifyingKeys { step: *self.step.key, join: join.map(|join| *join.key) };
-        let [step, join] = [self.step.vk_hash, join.map_or([0; 32], |join| join.vk_hash)].map(Field::from_bytes);
+        let [step, join] =
+            [self.step.vk_hash, join.map_or([0; 32], |join| join.vk_hash)].map(Field::from_bytes);
         LightKey::new(bytes, [step.ok()?, join.ok()?], Trust::Everybody).ok()
     }
 
-    /// Readers verify under the key of `Join` whenever there is one. So a network must have it exactly if its top proof is a `Join`.
+    /// Readers verify under the key of `Join` whenever there is one. So a network must have it
+    /// exactly if its top proof is a `Join`.
     fn own(self, bytes: &VerifyingKeys) -> Result<LightKey, NetworkKeyError> {
         let shards_of_step = ShardAddress::count(self.tiling.span());
         match (self.tiling.has_joins(), bytes.join.is_some()) {

@@ -1,10 +1,11 @@
 //! What a node operator sends to the coordinator of a new network: `NAME.operator`.
 //!
-//! The file is TOML and holds no secret. It has the operator's name and, for each replica, an address, a peer id and the public keys with
-//! their proof of possession.
+//! The file is TOML and holds no secret. It has the operator's name and, for each replica, an
+//! address, a peer id and the public keys with their proof of possession.
 //!
-//! Each replica's ed25519 key also signs the name and all replicas. So nobody can change, add, remove or reorder anything, or copy another
-//! operator's keys into a file of their own. A forger can only replace the whole file, which changes its [digest](Operator::digest).
+//! Each replica's ed25519 key also signs the name and all replicas. So nobody can change, add,
+//! remove or reorder anything, or copy another operator's keys into a file of their own. A forger
+//! can only replace the whole file, which changes its [digest](Operator::digest).
 
 use crate::Name;
 use crate::address_book::Host;
@@ -95,7 +96,10 @@ impl Operator {
         let offers = replicas.iter().map(offer).collect::<Result<_, SpawnError>>()?;
         let unsigned = Operator { name, offers, signatures: Vec::new() };
         let digest = unsigned.digest();
-        Ok(Operator { signatures: replicas.iter().map(|(_, secrets)| secrets.sign(&digest)).collect(), ..unsigned })
+        Ok(Operator {
+            signatures: replicas.iter().map(|(_, secrets)| secrets.sign(&digest)).collect(),
+            ..unsigned
+        })
     }
 
     /// The operator's name.
@@ -113,7 +117,10 @@ impl Operator {
     /// What its keys sign. It does not depend on comments or line ends, which mail programs change.
     #[must_use]
     pub fn digest(&self) -> Digest {
-        let offers = self.offers.iter().map(|Offer { host, peer, keys }| (host.to_string(), peer.to_bytes(), keys));
+        let offers = self
+            .offers
+            .iter()
+            .map(|Offer { host, peer, keys }| (host.to_string(), peer.to_bytes(), keys));
         // The proof of a single replica hashes 64 bytes in this domain, and this is always longer.
         hash::hash_of(
             Domain::Possession,
@@ -132,9 +139,11 @@ impl Operator {
         };
         let replica = self.offers.iter().zip(&self.signatures).map(entry).collect();
         // Writing numbers and texts as TOML cannot fail.
-        let text = toml::to_string(&File { version: VERSION, name: self.name.clone(), replica }).unwrap_or_default();
+        let text = toml::to_string(&File { version: VERSION, name: self.name.clone(), replica })
+            .unwrap_or_default();
         format!(
-            "# An operator file, for `smt-node genesis build`. It holds no secret. It is signed, so do not edit it.\n{text}"
+            "# An operator file, for `smt-node genesis build`. It holds no secret. It is signed, \
+             so do not edit it.\n{text}"
         )
     }
 
@@ -144,9 +153,11 @@ impl Operator {
     /// [`OperatorError`].
     pub fn read(file: &Path) -> Result<Operator, OperatorError> {
         // It may be a key file by mistake.
-        let bytes =
-            Zeroizing::new(durable::read(file, BYTES_MAX).map_err(|e| OperatorError::Read(file.to_owned(), e))?);
-        let operator = Operator::parse(&bytes).map_err(|detail| OperatorError::Malformed(file.to_owned(), detail))?;
+        let bytes = Zeroizing::new(
+            durable::read(file, BYTES_MAX).map_err(|e| OperatorError::Read(file.to_owned(), e))?,
+        );
+        let operator = Operator::parse(&bytes)
+            .map_err(|detail| OperatorError::Malformed(file.to_owned(), detail))?;
         let digest = operator.digest();
         let is_signed = |(Offer { keys, .. }, signature): (&Offer, &Signature)| {
             keys.ed25519.verify(digest.as_bytes(), signature) && keys.are_possessed()
@@ -159,18 +170,23 @@ impl Operator {
 
     fn parse(bytes: &[u8]) -> Result<Operator, String> {
         let text = decode(bytes).map_err(|error| error.to_string())?;
-        // Only the message: the whole error quotes a line. Without control characters, because a stranger has written the file.
+        // Only the message: the whole error quotes a line. Without control characters, because a
+        // stranger has written the file.
         let message = |error: toml::de::Error| error.message().replace(char::is_control, " ");
         let table: toml::Table = toml::from_str(text).map_err(message)?;
         if table.contains_key("ed25519") {
-            return Err(
-                "it is a secret key file, which must not leave its machine. Send NAME.operator instead".to_owned()
-            );
+            return Err("it is a secret key file, which must not leave its machine. Send \
+                        NAME.operator instead"
+                .to_owned());
         }
-        if let Some(found) = table.get("version").and_then(toml::Value::as_integer).filter(|v| *v != i64::from(VERSION))
+        if let Some(found) = table
+            .get("version")
+            .and_then(toml::Value::as_integer)
+            .filter(|v| *v != i64::from(VERSION))
         {
             return Err(format!(
-                "it has version {found}, but this release reads version {VERSION}: install a newer release"
+                "it has version {found}, but this release reads version {VERSION}: install a \
+                 newer release"
             ));
         }
         let File { name, replica, .. } = table.try_into().map_err(message)?;
@@ -178,7 +194,9 @@ impl Operator {
             return Err(format!("it has {} replicas instead of 1 to {SEATS_MAX}", replica.len()));
         }
         let entries = replica.iter().zip(1..=SEATS_MAX);
-        let parsed = entries.map(|(entry, number)| entry.parse().map_err(|what| format!("replica {number}: {what}")));
+        let parsed = entries.map(|(entry, number)| {
+            entry.parse().map_err(|what| format!("replica {number}: {what}"))
+        });
         let (offers, signatures) = parsed.collect::<Result<_, _>>()?;
         Ok(Operator { name, offers, signatures })
     }
@@ -190,8 +208,13 @@ impl Entry {
         let offer = Offer {
             host: self.address.parse()?,
             peer: self.peer_id.parse().map_err(|_| "peer_id is no libp2p peer id")?,
-            keys: ReplicaKeys::from_bytes(&bytes(&self.keys), BYTES_MAX).map_err(|_| "its keys are damaged")?,
+            keys: ReplicaKeys::from_bytes(&bytes(&self.keys), BYTES_MAX)
+                .map_err(|_| "its keys are damaged")?,
         };
-        Ok((offer, Signature::from_bytes(&bytes(&self.signature), BYTES_MAX).map_err(|_| "its signature is damaged")?))
+        Ok((
+            offer,
+            Signature::from_bytes(&bytes(&self.signature), BYTES_MAX)
+                .map_err(|_| "its signature is damaged")?,
+        ))
     }
 }

@@ -1,4 +1,5 @@
-//! Creates the genesis of a development network of separate processes, with all its secrets, from a seed.
+//! Creates the genesis of a development network of separate processes, with all its secrets, from a
+//! seed.
 
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use crate::limits::Wanted;
@@ -10,8 +11,8 @@ use smt_types::genesis::MAX_GENESIS_ACCOUNTS;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{
-    Access, Address, Amount, Bounded, Currency, Digest, Genesis, Limits, NetworkId, Purpose, ReplicaIndex, Rules,
-    ShardAddress,
+    Access, Address, Amount, Bounded, Currency, Digest, Genesis, Limits, NetworkId, Purpose,
+    ReplicaIndex, Rules, ShardAddress,
 };
 use std::collections::BTreeMap;
 use std::io;
@@ -73,7 +74,8 @@ pub struct Made {
 }
 
 impl Made {
-    /// Writes the key of each fee account to `dir/SHARD.key`, in hex as wallets import it. Only the owner can read the files.
+    /// Writes the key of each fee account to `dir/SHARD.key`, in hex as wallets import it. Only the
+    /// owner can read the files.
     ///
     /// # Errors
     /// A file exists or cannot be written.
@@ -115,10 +117,11 @@ impl Plan {
         self.shape().nodes()
     }
 
-    /// Creates the network. `progress` gets what is being made, how many are finished, and their total.
+    /// Creates the network. `progress` gets what is being made, how many are finished, and their
+    /// total.
     ///
-    /// Takes one to three keys of about 20 µs per load account, on all cores, and a few milliseconds per replica. Holds
-    /// one shard's state in memory at a time.
+    /// Takes one to three keys of about 20 µs per load account, on all cores, and a few
+    /// milliseconds per replica. Holds one shard's state in memory at a time.
     ///
     /// # Errors
     /// [`PlanError`].
@@ -127,27 +130,34 @@ impl Plan {
         let nodes = shape.nodes();
         self.check_count(nodes.len())?;
         let members = self.members();
-        let faucets: Vec<Address> = members.values().map(|member| address_of(&member.faucet)).collect();
+        let faucets: Vec<Address> =
+            members.values().map(|member| address_of(&member.faucet)).collect();
         let mut money: Vec<(Address, Amount)> =
             self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
         money.extend(faucets.iter().map(|address| (*address, Amount(crate::shape::FAUCET_AMOUNT))));
         let per_number = u64::from(self.shards);
         let total = u64::from(self.accounts).saturating_mul(per_number);
-        let report = |done: u32| progress("load accounts", u64::from(done).saturating_mul(per_number), total);
+        let report = |done: u32| {
+            progress("load accounts", u64::from(done).saturating_mul(per_number), total)
+        };
         let addresses = accounts::addresses(self.seed, shape.level(), self.accounts, report);
         money.extend(addresses.into_iter().map(|address| (address, self.balance)));
         money.sort_unstable_by_key(|(address, _)| *address);
         let mut keys = Vec::new();
         for some in members.values().collect::<Vec<_>>().chunks(KEYS_PER_REPORT) {
-            keys.par_extend(some.par_iter().map(|member| ReplicaSecrets::new(&member.seeds).public()));
+            keys.par_extend(
+                some.par_iter().map(|member| ReplicaSecrets::new(&member.seeds).public()),
+            );
             progress("keys of replicas", keys.len() as u64, members.len() as u64);
         }
-        let committees = keys.chunks(self.replicas.max(1).into()).map(|keys| Bounded::truncated(keys.to_vec()));
+        let committees =
+            keys.chunks(self.replicas.max(1).into()).map(|keys| Bounded::truncated(keys.to_vec()));
         // A sum that does not fit is refused below.
         let supply = Amount(money.iter().fold(0, |sum, (_, amount)| amount.0.saturating_add(sum)));
         let limits = self.limits.limits(supply, true);
         let priced = limits.prices.iter().flat_map(|_| shape.fee_accounts());
-        let fee_seeds: BTreeMap<_, _> = priced.map(|account| (account.shard, Zeroizing::new(account.seed))).collect();
+        let fee_seeds: BTreeMap<_, _> =
+            priced.map(|account| (account.shard, Zeroizing::new(account.seed))).collect();
         let genesis = Genesis {
             network: self.network(limits),
             purpose: Purpose::Development,
@@ -162,7 +172,9 @@ impl Plan {
             currency: self.currency,
             pool: None,
             predecessor: None,
-            fee_accounts: Bounded::truncated(fee_seeds.values().map(|seed| address_of(seed)).collect()),
+            fee_accounts: Bounded::truncated(
+                fee_seeds.values().map(|seed| address_of(seed)).collect(),
+            ),
         };
         let (_, genesis_hash) = network_of(&genesis)?;
         Ok(Made { genesis, genesis_hash, members, fee_seeds })
@@ -189,16 +201,28 @@ impl Plan {
         Ok(())
     }
 
-    /// A development network's number is a hash of all its parameters, so that a payment for one network is invalid in
-    /// others.
+    /// A development network's number is a hash of all its parameters, so that a payment for one
+    /// network is invalid in others.
     fn network(&self, limits: Limits) -> NetworkId {
         let Plan { seed, accounts, balance, .. } = *self;
         let size = (self.shards, self.replicas, self.epoch_ms);
-        let named: Vec<(Address, Amount)> = self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
-        let all = ("network of processes", size, seed, (accounts, balance), named, Rules::NEWEST, limits, self.access);
+        let named: Vec<(Address, Amount)> =
+            self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
+        let all = (
+            "network of processes",
+            size,
+            seed,
+            (accounts, balance),
+            named,
+            Rules::NEWEST,
+            limits,
+            self.access,
+        );
         let digest = hash::hash_of(Domain::DevelopmentSeed, &all);
-        let [a, b, c, d, ..] =
-            self.currency.map_or(digest, |it| hash::hash_of(Domain::DevelopmentSeed, &(digest, it))).0;
+        let [a, b, c, d, ..] = self
+            .currency
+            .map_or(digest, |it| hash::hash_of(Domain::DevelopmentSeed, &(digest, it)))
+            .0;
         NetworkId(u32::from_le_bytes([a, b, c, d]) | DEVELOPMENT_NUMBERS)
     }
 }

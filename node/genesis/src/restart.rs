@@ -1,11 +1,13 @@
-//! The files of a restart: the exports that go in, and the start states that come out. `smt-restart` does the work in between.
+//! The files of a restart: the exports that go in, and the start states that come out.
+//! `smt-restart` does the work in between.
 //!
 //! | file | mark | body |
 //! | --- | --- | --- |
 //! | `SHARD-SEAT-HASH.export` | `smt-export 1` | the old genesis file as a byte string, and an [`Export`] |
 //! | `start/SHARD.state` | `smt-start 1` | the shard's [`Contents`] |
 //!
-//! Each file is its mark with a line feed, its body in canonical bytes, and the BLAKE3 hash of both.
+//! Each file is its mark with a line feed, its body in canonical bytes, and the BLAKE3 hash of
+//! both.
 
 use crate::{NetworkError, network_of};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -48,7 +50,10 @@ pub enum FileError {
     #[error(transparent)]
     Version(#[from] Unsupported),
     /// None of the given files is an export.
-    #[error("--from names no export. `smt-node genesis export` makes one from the store of a stopped node")]
+    #[error(
+        "--from names no export. `smt-node genesis export` makes one from the store of a stopped \
+         node"
+    )]
     NoExports,
     /// The genesis in the exports is invalid.
     #[error("the exports have an invalid genesis")]
@@ -67,17 +72,31 @@ fn pack(mark: &str, body: &impl BorshSerialize) -> Vec<u8> {
 }
 
 /// The body of a file, or `None` if it does not begin with `mark`.
-fn unpack<T: BorshDeserialize>(mark: &str, path: &Path, bytes: &[u8]) -> Result<Option<T>, FileError> {
+fn unpack<T: BorshDeserialize>(
+    mark: &str,
+    path: &Path,
+    bytes: &[u8],
+) -> Result<Option<T>, FileError> {
     let Some(rest) = bytes.strip_prefix(format!("{mark} ").as_bytes()) else { return Ok(None) };
-    let damaged = || FileError::Invalid(path.to_owned(), "is damaged or incomplete: copy it again".to_owned());
+    let damaged = || {
+        FileError::Invalid(path.to_owned(), "is damaged or incomplete: copy it again".to_owned())
+    };
     let mut lines = rest.splitn(2, |byte| *byte == b'\n');
-    let version =
-        lines.next().and_then(|digits| str::from_utf8(digits).ok()?.parse::<u32>().ok()).ok_or_else(damaged)?;
+    let version = lines
+        .next()
+        .and_then(|digits| str::from_utf8(digits).ok()?.parse::<u32>().ok())
+        .ok_or_else(damaged)?;
     if version != VERSION {
         return Err(Unsupported::new(path, version, VERSION).into());
     }
-    let is_whole = bytes.split_last_chunk::<32>().is_some_and(|(covered, checksum)| blake3::hash(covered) == *checksum);
-    let (body, _) = lines.next().and_then(<[u8]>::split_last_chunk::<32>).filter(|_| is_whole).ok_or_else(damaged)?;
+    let is_whole = bytes
+        .split_last_chunk::<32>()
+        .is_some_and(|(covered, checksum)| blake3::hash(covered) == *checksum);
+    let (body, _) = lines
+        .next()
+        .and_then(<[u8]>::split_last_chunk::<32>)
+        .filter(|_| is_whole)
+        .ok_or_else(damaged)?;
     borsh::from_slice(body).map(Some).map_err(|_| damaged())
 }
 
@@ -99,9 +118,14 @@ pub fn start_path(shard: ShardAddress) -> PathBuf {
 
 /// The paths and the contents of all files that a restart adds to those of a genesis.
 #[must_use]
-pub fn output_files(genesis: &Genesis, starts: &[Contents], cut: &LastCut) -> Vec<(PathBuf, Vec<u8>)> {
-    let starts =
-        ShardAddress::all(genesis.level).zip(starts).map(|(shard, start)| (start_path(shard), pack(START, start)));
+pub fn output_files(
+    genesis: &Genesis,
+    starts: &[Contents],
+    cut: &LastCut,
+) -> Vec<(PathBuf, Vec<u8>)> {
+    let starts = ShardAddress::all(genesis.level)
+        .zip(starts)
+        .map(|(shard, start)| (start_path(shard), pack(START, start)));
     starts.chain([(REPORT_FILE.into(), cut.report.to_json().into_bytes())]).collect()
 }
 
@@ -109,11 +133,19 @@ pub fn output_files(genesis: &Genesis, starts: &[Contents], cut: &LastCut) -> Ve
 ///
 /// # Errors
 /// [`FileError`] if the file is missing or damaged, or if it belongs to another shard or genesis.
-pub fn read_start(path: &Path, genesis: &Genesis, shard: ShardAddress) -> Result<ShardLedger, FileError> {
+pub fn read_start(
+    path: &Path,
+    genesis: &Genesis,
+    shard: ShardAddress,
+) -> Result<ShardLedger, FileError> {
     let foreign = || {
-        FileError::Invalid(path.to_owned(), format!("is not the start state that the genesis names for shard {shard}"))
+        FileError::Invalid(
+            path.to_owned(),
+            format!("is not the start state that the genesis names for shard {shard}"),
+        )
     };
-    let (contents, start) = unpack(START, path, &read(path)?)?.zip(genesis.start_of(shard)).ok_or_else(foreign)?;
+    let (contents, start) =
+        unpack(START, path, &read(path)?)?.zip(genesis.start_of(shard)).ok_or_else(foreign)?;
     let ledger = ShardLedger::from_contents(genesis, shard, contents, start.position).ok();
     ledger.filter(|ledger| ledger.start_state() == start).ok_or_else(foreign)
 }
@@ -122,7 +154,8 @@ pub fn read_start(path: &Path, genesis: &Genesis, shard: ShardAddress) -> Result
 pub struct Remains {
     /// Its genesis.
     pub genesis: Genesis,
-    /// The hash of that genesis. All exports agree on it, but only their user knows whether it is the right one.
+    /// The hash of that genesis. All exports agree on it, but only their user knows whether it is
+    /// the right one.
     pub genesis_hash: Digest,
     network: smt_consensus::Network,
     exports: Vec<(String, Export)>,
@@ -130,30 +163,40 @@ pub struct Remains {
 }
 
 impl Remains {
-    /// Reads exports and receipts. Each path is such a file, or a directory that has only such files.
+    /// Reads exports and receipts. Each path is such a file, or a directory that has only such
+    /// files.
     ///
     /// # Errors
-    /// [`FileError`] naming the first file that is neither, or that belongs to another network than the ones before.
+    /// [`FileError`] naming the first file that is neither, or that belongs to another network than
+    /// the ones before.
     pub fn read(paths: &[PathBuf]) -> Result<Remains, FileError> {
         let (mut first, mut exports, mut receipts) = (None, Vec::new(), Vec::new());
         for path in files_in(paths)? {
             let (bytes, name) = (read(&path)?, path.display().to_string());
             let invalid = |text: String| FileError::Invalid(path.clone(), text);
-            let Some((genesis, export)) = unpack::<(Vec<u8>, Export)>(EXPORT, &path, &bytes)? else {
+            let Some((genesis, export)) = unpack::<(Vec<u8>, Export)>(EXPORT, &path, &bytes)?
+            else {
                 let receipt = Receipt::from_bytes(&bytes, MAX_RECEIPT_BYTES);
-                let neither = "is neither an export of `smt-node genesis export` nor the receipt of a recent payment";
+                let neither = "is neither an export of `smt-node genesis export` nor the receipt \
+                               of a recent payment";
                 receipts.push((name, receipt.map_err(|_| invalid(neither.to_owned()))?));
                 continue;
             };
-            let (first_path, first_genesis) = first.get_or_insert_with(|| (path.clone(), genesis.clone()));
+            let (first_path, first_genesis) =
+                first.get_or_insert_with(|| (path.clone(), genesis.clone()));
             if *first_genesis != genesis {
-                return Err(invalid(format!("belongs to another network than {}", first_path.display())));
+                return Err(invalid(format!(
+                    "belongs to another network than {}",
+                    first_path.display()
+                )));
             }
             exports.push((name, export));
         }
         let (path, bytes) = first.ok_or(FileError::NoExports)?;
         let genesis = Genesis::from_bytes(&bytes, MAX_GENESIS_BYTES);
-        let genesis = genesis.map_err(|error| FileError::Invalid(path, format!("has an invalid genesis: {error}")))?;
+        let genesis = genesis.map_err(|error| {
+            FileError::Invalid(path, format!("has an invalid genesis: {error}"))
+        })?;
         let (network, genesis_hash) = network_of(&genesis)?;
         Ok(Remains { genesis, genesis_hash, network, exports, receipts })
     }
@@ -164,18 +207,29 @@ impl Remains {
     /// As for [`LastCut::execute`].
     pub fn last_cut(&self, choices: &Choices) -> Result<LastCut, RestartError> {
         let Remains { genesis, genesis_hash, network, exports, receipts } = self;
-        let inputs = Inputs { genesis, genesis_hash: *genesis_hash, network, exports, receipts, checker: &RealChecker };
+        let inputs = Inputs {
+            genesis,
+            genesis_hash: *genesis_hash,
+            network,
+            exports,
+            receipts,
+            checker: &RealChecker,
+        };
         LastCut::execute(inputs, choices)
     }
 }
 
 /// The given files, and those in the given directories, in the order of their names.
 fn files_in(paths: &[PathBuf]) -> Result<Vec<PathBuf>, FileError> {
-    let (dirs, mut files): (Vec<PathBuf>, Vec<PathBuf>) = paths.iter().cloned().partition(|path| path.is_dir());
+    let (dirs, mut files): (Vec<PathBuf>, Vec<PathBuf>) =
+        paths.iter().cloned().partition(|path| path.is_dir());
     for dir in dirs {
-        let listed = std::fs::read_dir(&dir).and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
+        let listed = std::fs::read_dir(&dir)
+            .and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
         let listed: Vec<PathBuf> = listed.map_err(|error| FileError::Read(dir, error))?;
-        let is_hidden = |path: &PathBuf| path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
+        let is_hidden = |path: &PathBuf| {
+            path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."))
+        };
         files.extend(listed.into_iter().filter(|path| !is_hidden(path)));
     }
     files.sort();

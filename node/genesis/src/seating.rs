@@ -14,23 +14,35 @@ use smt_types::message::NodeId;
 use smt_types::{ReplicaIndex, ShardAddress};
 use std::collections::BTreeMap;
 
-/// Gives each seat to a replica, named by the index of its operator and its index among that operator's. `offered` has the number of
-/// replicas of each operator. `None` if there are too few.
+/// Gives each seat to a replica, named by the index of its operator and its index among that
+/// operator's. `offered` has the number of replicas of each operator. `None` if there are too few.
 ///
-/// The operators take seats in turns until none is left, so the largest holding is as small as it can be. Each operator's seats are then
-/// dealt to the shards in turns, so its shares of two committees differ by at most one. Hence no other seating has a smaller largest share.
+/// The operators take seats in turns until none is left, so the largest holding is as small as it
+/// can be. Each operator's seats are then dealt to the shards in turns, so its shares of two
+/// committees differ by at most one. Hence no other seating has a smaller largest share.
 #[must_use]
-pub fn deal(level: u8, replicas: u8, offered: &[usize]) -> Option<BTreeMap<NodeId, (usize, usize)>> {
+pub fn deal(
+    level: u8,
+    replicas: u8,
+    offered: &[usize],
+) -> Option<BTreeMap<NodeId, (usize, usize)>> {
     // Shifted in each shard, because replica 0 is the first sequencer.
     let row = |row: u8| {
         let places = (0..replicas).cycle().skip(row.into());
-        ShardAddress::all(level).zip(places).map(|(shard, place)| NodeId { shard, replica: ReplicaIndex(place) })
+        ShardAddress::all(level)
+            .zip(places)
+            .map(|(shard, place)| NodeId { shard, replica: ReplicaIndex(place) })
     };
     let seats: Vec<NodeId> = (0..replicas).flat_map(row).collect();
     let turn = |index: usize| {
-        offered.iter().enumerate().filter(move |(_, count)| index < **count).map(move |(operator, _)| (operator, index))
+        offered
+            .iter()
+            .enumerate()
+            .filter(move |(_, count)| index < **count)
+            .map(move |(operator, _)| (operator, index))
     };
-    let mut taken: Vec<(usize, usize)> = (0..seats.len()).flat_map(turn).take(seats.len()).collect();
+    let mut taken: Vec<(usize, usize)> =
+        (0..seats.len()).flat_map(turn).take(seats.len()).collect();
     taken.sort_unstable();
     (taken.len() == seats.len()).then(|| seats.into_iter().zip(taken).collect())
 }
@@ -68,7 +80,9 @@ pub fn powers<'a>(
     for (shard, mut names) in committees {
         names.sort_unstable();
         for share in names.chunk_by(PartialEq::eq) {
-            let held = [Power::Stop, Power::Fork].into_iter().filter(|power| share.len() >= power.seats(names.len()));
+            let held = [Power::Stop, Power::Fork]
+                .into_iter()
+                .filter(|power| share.len() >= power.seats(names.len()));
             for key in held.zip(share.iter().copied().cycle()) {
                 found.entry(key).or_default().push(shard);
             }
@@ -85,10 +99,14 @@ mod tests {
 
     /// Power, operator and number of shards.
     fn powers_of(level: u8, replicas: u8, offered: &[usize]) -> Vec<(Power, String, usize)> {
-        let names: Vec<Name> = (0..offered.len()).map(|index| index.to_string().parse().unwrap()).collect();
+        let names: Vec<Name> =
+            (0..offered.len()).map(|index| index.to_string().parse().unwrap()).collect();
         let seats = deal(level, replicas, offered).unwrap();
         let found = powers(seats.iter().map(|(node, (operator, _))| (*node, &names[*operator])));
-        found.into_iter().map(|((power, name), shards)| (power, name.to_string(), shards.len())).collect()
+        found
+            .into_iter()
+            .map(|((power, name), shards)| (power, name.to_string(), shards.len()))
+            .collect()
     }
 
     #[test]
@@ -105,8 +123,12 @@ mod tests {
                 assert_eq!(seats.values().collect::<BTreeSet<_>>().len(), total, "{offered:?}");
                 assert!(seats.values().all(|(operator, index)| *index < offered[*operator]));
                 let mut shares: BTreeMap<_, usize> = BTreeMap::new();
-                seats.iter().for_each(|(node, (operator, _))| *shares.entry((node.shard, *operator)).or_default() += 1);
-                let suffices = |share: &usize| offered.iter().map(|n| (share * shards).min(*n)).sum::<usize>() >= total;
+                seats.iter().for_each(|(node, (operator, _))| {
+                    *shares.entry((node.shard, *operator)).or_default() += 1
+                });
+                let suffices = |share: &usize| {
+                    offered.iter().map(|n| (share * shards).min(*n)).sum::<usize>() >= total
+                };
                 assert_eq!(shares.into_values().max(), (1..=total).find(suffices), "{offered:?}");
             }
         }
@@ -117,11 +139,20 @@ mod tests {
         let seats = [3, 4, 9, 27].map(|size| (Power::Stop.seats(size), Power::Fork.seats(size)));
         assert_eq!(seats, [(2, 1), (2, 2), (3, 5), (9, 11)]);
         let power = |power, name: &str, shards| (power, name.to_owned(), shards);
-        assert_eq!(powers_of(1, 3, &[3, 3, 3]), ["0", "1", "2"].map(|name| power(Power::Fork, name, 3)));
+        assert_eq!(
+            powers_of(1, 3, &[3, 3, 3]),
+            ["0", "1", "2"].map(|name| power(Power::Fork, name, 3))
+        );
         assert_eq!(powers_of(1, 4, &[3, 3, 3, 3]), []);
-        assert_eq!(powers_of(0, 4, &[1, 2, 1]), [power(Power::Stop, "1", 1), power(Power::Fork, "1", 1)]);
+        assert_eq!(
+            powers_of(0, 4, &[1, 2, 1]),
+            [power(Power::Stop, "1", 1), power(Power::Fork, "1", 1)]
+        );
         assert_eq!(powers_of(1, 9, &[27, 6, 6, 6, 3]), []);
         assert_eq!(powers_of(1, 9, &[27, 6, 6, 6, 2]), [power(Power::Stop, "0", 1)]);
-        assert_eq!(powers_of(0, 9, &[2, 5, 2]), [power(Power::Stop, "1", 1), power(Power::Fork, "1", 1)]);
+        assert_eq!(
+            powers_of(0, 9, &[2, 5, 2]),
+            [power(Power::Stop, "1", 1), power(Power::Fork, "1", 1)]
+        );
     }
 }

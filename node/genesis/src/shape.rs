@@ -9,7 +9,9 @@ use smt_consensus::routes::DISTRICT_LEVELS;
 use smt_types::crypto::SecretKey;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
-use smt_types::{Access, Amount, Bounded, Currency, Genesis, NetworkId, ReplicaIndex, Rules, ShardAddress};
+use smt_types::{
+    Access, Amount, Bounded, Currency, Genesis, NetworkId, ReplicaIndex, Rules, ShardAddress,
+};
 use std::fmt;
 use std::ops::RangeInclusive;
 
@@ -22,10 +24,14 @@ pub const FAUCET_DEFAULT: u64 = 1_000_000;
 /// The faucet's largest payment.
 pub const FAUCET_MAX: u64 = 1_000_000_000;
 
-/// The faucet's default payment on a network with these limits: with prices, enough for 200 units of storage.
+/// The faucet's default payment on a network with these limits: with prices, enough for 200 units
+/// of storage.
 #[must_use]
 pub fn faucet_default(limits: &smt_types::Limits) -> u64 {
-    limits.prices.map_or(0, |prices| prices.unit_price.0.saturating_mul(200)).clamp(FAUCET_DEFAULT, FAUCET_MAX)
+    limits
+        .prices
+        .map_or(0, |prices| prices.unit_price.0.saturating_mul(200))
+        .clamp(FAUCET_DEFAULT, FAUCET_MAX)
 }
 
 /// Everything that determines a development network's genesis: equal shapes give equal networks.
@@ -44,7 +50,8 @@ pub struct Shape {
     pub accounts: u32,
     /// Balance of each, in base units.
     pub balance: u64,
-    /// A random number that distinguishes networks of the same shape and keys; 0 for a reproducible network.
+    /// A random number that distinguishes networks of the same shape and keys; 0 for a reproducible
+    /// network.
     pub nonce: u32,
     /// Whether it has the limits and prices of a public network.
     pub public_limits: bool,
@@ -76,7 +83,17 @@ impl From<CurrencyText> for String {
 
 impl fmt::Display for Shape {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Shape { shards, replicas, seed, epoch_ms, accounts, balance, public_limits, closed, .. } = self;
+        let Shape {
+            shards,
+            replicas,
+            seed,
+            epoch_ms,
+            accounts,
+            balance,
+            public_limits,
+            closed,
+            ..
+        } = self;
         let plural = if *shards == 1 { "shard" } else { "shards" };
         write!(f, "{shards} {plural} × {replicas} replicas, seed {seed}, epochs of {epoch_ms} ms")?;
         if *accounts > 0 {
@@ -136,12 +153,14 @@ impl Shape {
     pub fn nodes(&self) -> Vec<NodeId> {
         let replicas = self.replicas;
         ShardAddress::all(self.level())
-            .flat_map(|shard| (0..replicas).map(move |r| NodeId { shard, replica: ReplicaIndex(r) }))
+            .flat_map(|shard| {
+                (0..replicas).map(move |r| NodeId { shard, replica: ReplicaIndex(r) })
+            })
             .collect()
     }
 
-    /// The network's number, derived from its shape, so that a payment for one development network is invalid in
-    /// others.
+    /// The network's number, derived from its shape, so that a payment for one development network
+    /// is invalid in others.
     #[must_use]
     pub fn network(&self) -> NetworkId {
         let size = ("network", self.shards, self.replicas, self.seed, self.epoch_ms);
@@ -149,12 +168,24 @@ impl Shape {
             0 => hash::hash_of(Domain::DevelopmentSeed, &size),
             accounts => hash::hash_of(Domain::DevelopmentSeed, &(size, accounts, self.balance)),
         };
-        let digest =
-            if self.nonce == 0 { digest } else { hash::hash_of(Domain::DevelopmentSeed, &(digest, self.nonce)) };
-        let digest =
-            if self.public_limits { hash::hash_of(Domain::DevelopmentSeed, &(digest, "public")) } else { digest };
-        let digest = if self.closed { hash::hash_of(Domain::DevelopmentSeed, &(digest, "closed")) } else { digest };
-        let digest = self.currency.map_or(digest, |it| hash::hash_of(Domain::DevelopmentSeed, &(digest, it.0)));
+        let digest = if self.nonce == 0 {
+            digest
+        } else {
+            hash::hash_of(Domain::DevelopmentSeed, &(digest, self.nonce))
+        };
+        let digest = if self.public_limits {
+            hash::hash_of(Domain::DevelopmentSeed, &(digest, "public"))
+        } else {
+            digest
+        };
+        let digest = if self.closed {
+            hash::hash_of(Domain::DevelopmentSeed, &(digest, "closed"))
+        } else {
+            digest
+        };
+        let digest = self
+            .currency
+            .map_or(digest, |it| hash::hash_of(Domain::DevelopmentSeed, &(digest, it.0)));
         let [a, b, c, d, ..] = digest.0;
         // Development networks have numbers in the upper half of the range.
         NetworkId(u32::from_le_bytes([a, b, c, d]) | 0x8000_0000)
@@ -192,14 +223,25 @@ impl Shape {
 
     fn account_in_each(&self, what: &str, number: usize) -> Vec<DevAccount> {
         if self.level() <= DISTRICT_LEVELS {
-            return ShardAddress::all(self.level()).map(|shard| self.account_in(what, number, shard)).collect();
+            return ShardAddress::all(self.level())
+                .map(|shard| self.account_in(what, number, shard))
+                .collect();
         }
         let candidates = self.candidates(what, number, ShardAddress::ROOT);
-        ShardAddress::first_of_each(self.level(), candidates.map(|account| (account.key.public().address(), account)))
+        ShardAddress::first_of_each(
+            self.level(),
+            candidates.map(|account| (account.key.public().address(), account)),
+        )
     }
 
-    /// The keys among which a shard's account is the first that lives there. In a large network all shards share them.
-    fn candidates(&self, what: &str, number: usize, shard: ShardAddress) -> impl Iterator<Item = DevAccount> {
+    /// The keys among which a shard's account is the first that lives there. In a large network all
+    /// shards share them.
+    fn candidates(
+        &self,
+        what: &str,
+        number: usize,
+        shard: ShardAddress,
+    ) -> impl Iterator<Item = DevAccount> {
         let number = u64::try_from(number).unwrap_or(u64::MAX);
         let stream = if self.level() <= DISTRICT_LEVELS { shard } else { ShardAddress::ROOT };
         (0..u64::MAX).map(move |attempt| {
@@ -215,31 +257,43 @@ impl Shape {
         let nodes = self.nodes();
         let committee = |shard: ShardAddress| {
             let keys = nodes.iter().filter(|node| node.shard == shard);
-            Bounded::truncated(keys.map(|node| ReplicaSecrets::development(self.seed, *node).public()).collect())
+            Bounded::truncated(
+                keys.map(|node| ReplicaSecrets::development(self.seed, *node).public()).collect(),
+            )
         };
-        let faucets: Vec<_> = nodes.iter().map(|node| self.faucet(*node).key.public().address()).collect();
-        let mut accounts: Vec<_> = faucets.iter().map(|address| (*address, Amount(FAUCET_AMOUNT))).collect();
-        accounts.extend(self.accounts().iter().map(|a| (a.key.public().address(), Amount(ACCOUNT_AMOUNT))));
+        let faucets: Vec<_> =
+            nodes.iter().map(|node| self.faucet(*node).key.public().address()).collect();
+        let mut accounts: Vec<_> =
+            faucets.iter().map(|address| (*address, Amount(FAUCET_AMOUNT))).collect();
+        accounts.extend(
+            self.accounts().iter().map(|a| (a.key.public().address(), Amount(ACCOUNT_AMOUNT))),
+        );
         let load = load_addresses(self.seed, self.level(), self.accounts, |_| {});
         accounts.extend(load.into_iter().map(|address| (address, Amount(self.balance))));
         accounts.sort_unstable_by_key(|(address, _)| *address);
-        let supply = Amount(accounts.iter().fold(0, |sum, (_, amount)| amount.0.saturating_add(sum)));
+        let supply =
+            Amount(accounts.iter().fold(0, |sum, (_, amount)| amount.0.saturating_add(sum)));
         let priced = self.public_limits.then(|| self.fee_accounts()).into_iter().flatten();
         Genesis {
             network: self.network(),
             purpose: smt_types::Purpose::Development,
             level: self.level(),
             epoch_ms: self.epoch_ms,
-            committees: Bounded::truncated(ShardAddress::all(self.level()).map(committee).collect()),
+            committees: Bounded::truncated(
+                ShardAddress::all(self.level()).map(committee).collect(),
+            ),
             accounts: Bounded::truncated(accounts),
             faucets: Bounded::truncated(faucets),
             rules: Rules::NEWEST,
-            limits: Wanted { is_public: self.public_limits, ..Wanted::default() }.limits(supply, true),
+            limits: Wanted { is_public: self.public_limits, ..Wanted::default() }
+                .limits(supply, true),
             access: Access::closed_if(self.closed),
             currency: self.currency.map(|text| text.0),
             pool: None,
             predecessor: None,
-            fee_accounts: Bounded::truncated(priced.map(|account| account.key.public().address()).collect()),
+            fee_accounts: Bounded::truncated(
+                priced.map(|account| account.key.public().address()).collect(),
+            ),
         }
     }
 }
@@ -256,7 +310,11 @@ pub fn check_size(shards: u16, replicas: u8, epoch_ms: u32) -> Result<(), Broken
         return Err(Broken::new("replicas", replicas, "must be 3, 4, 9 or 27"));
     }
     if !Shape::EPOCH_MS.contains(&epoch_ms) {
-        let rule = format!("must be {} to {} milliseconds", Shape::EPOCH_MS.start(), Shape::EPOCH_MS.end());
+        let rule = format!(
+            "must be {} to {} milliseconds",
+            Shape::EPOCH_MS.start(),
+            Shape::EPOCH_MS.end()
+        );
         return Err(Broken::new("epoch_ms", epoch_ms, rule));
     }
     Ok(())

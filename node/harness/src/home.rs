@@ -1,4 +1,5 @@
-//! A network's directory: `net/` from `smt-node genesis`, and `state/` with a directory for each node.
+//! A network's directory: `net/` from `smt-node genesis`, and `state/` with a directory for each
+//! node.
 
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
@@ -55,10 +56,15 @@ impl<D: AsRef<Path>> Home<D> {
         command
     }
 
-    /// `smt-node run` with the genesis, the state of `node` and the words of `flags`, but without keys.
+    /// `smt-node run` with the genesis, the state of `node` and the words of `flags`, but without
+    /// keys.
     pub fn node(&self, node: impl Display, flags: &str) -> Command {
         let mut command = self.command(&format!("run {flags}"));
-        command.arg("--genesis").arg(self.path("net/genesis.bin")).arg("--state").arg(self.state(node));
+        command
+            .arg("--genesis")
+            .arg(self.path("net/genesis.bin"))
+            .arg("--state")
+            .arg(self.state(node));
         command
     }
 

@@ -1,4 +1,5 @@
-//! Starts, kills and awaits networks of `smt-node` processes, for the node's tests, the benchmarks and `scripts/test testnet`.
+//! Starts, kills and awaits networks of `smt-node` processes, for the node's tests, the benchmarks
+//! and `scripts/test testnet`.
 //!
 //! | module | holds |
 //! | --- | --- |
@@ -26,12 +27,18 @@ pub use rustix::process::Signal;
 ///
 /// # Errors
 /// It still fails after `limit`. The message has `what` and the last error.
-pub fn eventually<T, E: Display>(what: &str, limit: Duration, mut attempt: impl FnMut() -> Result<T, E>) -> Result<T> {
+pub fn eventually<T, E: Display>(
+    what: &str,
+    limit: Duration,
+    mut attempt: impl FnMut() -> Result<T, E>,
+) -> Result<T> {
     let begin = Instant::now();
     loop {
         match attempt() {
             Ok(found) => return Ok(found),
-            Err(seen) if begin.elapsed() > limit => bail!("expected within {limit:?}: {what}; seen: {seen:#}"),
+            Err(seen) if begin.elapsed() > limit => {
+                bail!("expected within {limit:?}: {what}; seen: {seen:#}")
+            }
             Err(_) => std::thread::sleep(Duration::from_millis(15)),
         }
     }

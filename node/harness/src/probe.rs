@@ -1,4 +1,5 @@
-//! Queries a running node. `rpc` is the URL of its endpoint. Each function fails if the node does not answer.
+//! Queries a running node. `rpc` is the URL of its endpoint. Each function fails if the node does
+//! not answer.
 
 use crate::eventually;
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -18,7 +19,8 @@ pub fn get(rpc: &str, path: &str) -> Result<(u16, String)> {
     let mut answer = String::new();
     stream.read_to_string(&mut answer)?;
     let parts = answer.split_once("\r\n\r\n");
-    let parts = parts.and_then(|(head, body)| Some((head.split(' ').nth(1)?.parse().ok()?, body.to_owned())));
+    let parts = parts
+        .and_then(|(head, body)| Some((head.split(' ').nth(1)?.parse().ok()?, body.to_owned())));
     parts.with_context(|| format!("{rpc} answers {answer:?}"))
 }
 
@@ -26,9 +28,13 @@ pub fn get(rpc: &str, path: &str) -> Result<(u16, String)> {
 pub fn metrics(rpc: &str, prefix: &str) -> Result<Vec<(String, f64)>> {
     let (status, text) = get(rpc, "/metrics")?;
     ensure!(status == 200, "{rpc} answers {status}: {text}");
-    let parse = |line: &str| line.rsplit_once(' ').and_then(|(name, value)| Some((name.into(), value.parse().ok()?)));
+    let parse = |line: &str| {
+        line.rsplit_once(' ').and_then(|(name, value)| Some((name.into(), value.parse().ok()?)))
+    };
     let lines = text.lines().filter(|line| !line.starts_with('#') && line.starts_with(prefix));
-    lines.map(|line| parse(line).with_context(|| format!("{rpc} has the metric {line:?}"))).collect()
+    lines
+        .map(|line| parse(line).with_context(|| format!("{rpc} has the metric {line:?}")))
+        .collect()
 }
 
 /// Waits until the node has caught up with its shard. Fails at once if it will never vote again.
@@ -38,9 +44,11 @@ pub fn wait_ready(rpc: &str, limit: Duration) -> Result<()> {
         let info = client.call::<GetNodeInfo>(&Empty {})?;
         match info.readiness {
             Readiness::Ready => Ok(Ok(())),
-            Readiness::Stopped | Readiness::Forked => {
-                Ok(Err(anyhow!("{rpc} is {:?} for good: {:?}", info.readiness, info.readiness_reasons)))
-            }
+            Readiness::Stopped | Readiness::Forked => Ok(Err(anyhow!(
+                "{rpc} is {:?} for good: {:?}",
+                info.readiness,
+                info.readiness_reasons
+            ))),
             other => bail!("{other:?} {:?}", info.readiness_reasons),
         }
     })?
@@ -63,11 +71,14 @@ pub fn wire_versions(rpc: &str) -> Result<Vec<Option<u16>>> {
     Ok(peers.iter().filter(|peer| peer.connected).map(|peer| peer.wire_version).collect())
 }
 
-/// Fails if the node has received something that no honest replica sends, even after a crash. The counters start anew with
-/// each process, so call this before a restart too.
+/// Fails if the node has received something that no honest replica sends, even after a crash. The
+/// counters start anew with each process, so call this before a restart too.
 pub fn check_blames_nobody(rpc: &str) -> Result<()> {
     let faults = metrics(rpc, "smt_peer_faults_total{")?;
-    ensure!(!faults.is_empty() && faults.iter().all(|(_, count)| *count == 0.0), "{rpc} counts faults: {faults:?}");
+    ensure!(
+        !faults.is_empty() && faults.iter().all(|(_, count)| *count == 0.0),
+        "{rpc} counts faults: {faults:?}"
+    );
     let evidence = Client::new(rpc).call::<GetEvidence>(&Empty {})?.records;
     ensure!(evidence.is_empty(), "{rpc} has evidence: {evidence:?}");
     Ok(())

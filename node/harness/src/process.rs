@@ -16,7 +16,8 @@ use std::time::{Duration, Instant};
 /// Longest wait for a program to end after SIGTERM.
 const STOP: Duration = Duration::from_secs(6);
 
-/// A running program. It ends when this value is dropped, and on Linux also when this process is killed.
+/// A running program. It ends when this value is dropped, and on Linux also when this process is
+/// killed.
 #[derive(Debug)]
 pub struct Process {
     /// Its name in messages.
@@ -47,13 +48,15 @@ pub struct Ready {
 /// It fails. The message has all that it printed.
 pub fn output(command: &mut Command) -> Result<String> {
     let output = command.output().with_context(|| format!("starting {command:?}"))?;
-    let [out, errors] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+    let [out, errors] =
+        [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     ensure!(output.status.success(), "{command:?} failed: {errors}{out}");
     Ok(out.into_owned())
 }
 
 impl Process {
-    /// Starts a command that SIGKILL will end. Its standard error is appended to `log`, or else to a temporary file.
+    /// Starts a command that SIGKILL will end. Its standard error is appended to `log`, or else to
+    /// a temporary file.
     ///
     /// # Errors
     /// The program cannot be started, or the log cannot be written.
@@ -62,29 +65,46 @@ impl Process {
     }
 
     /// The same with another signal, for a program that has to clean up.
-    pub fn spawn_ending_with(end: Signal, name: &str, mut command: Command, log: Option<&Path>) -> Result<Process> {
+    pub fn spawn_ending_with(
+        end: Signal,
+        name: &str,
+        mut command: Command,
+        log: Option<&Path>,
+    ) -> Result<Process> {
         let open = |path| File::options().create(true).read(true).append(true).open(path);
-        let log = log.map_or_else(tempfile::tempfile, open).with_context(|| format!("making the log of {name}"))?;
+        let log = log
+            .map_or_else(tempfile::tempfile, open)
+            .with_context(|| format!("making the log of {name}"))?;
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(log.try_clone()?);
         #[cfg(target_os = "linux")]
-        #[expect(unsafe_code, reason = "the standard library has no safe way to set the parent's death signal")]
+        #[expect(
+            unsafe_code,
+            reason = "the standard library has no safe way to set the parent's death signal"
+        )]
         // SAFETY: the closure makes one system call, and neither allocates nor locks.
         unsafe {
             let set = move || Ok(rustix::process::set_parent_process_death_signal(Some(end))?);
             std::os::unix::process::CommandExt::pre_exec(&mut command, set);
         }
-        let (started, (spawned, child), (sender, lines)) = (Instant::now(), mpsc::channel(), mpsc::channel());
-        // The kernel sends that signal when the parent *thread* ends, so the parent is the one that reads to the end.
+        let (started, (spawned, child), (sender, lines)) =
+            (Instant::now(), mpsc::channel(), mpsc::channel());
+        // The kernel sends that signal when the parent *thread* ends, so the parent is the one that
+        // reads to the end.
         std::thread::spawn(move || {
             let mut child = command.spawn();
             let stdout = child.as_mut().ok().and_then(|child| child.stdout.take());
             spawned.send(child).ok();
-            for line in stdout.into_iter().flat_map(|out| BufReader::new(out).split(b'\n')).map_while(Result::ok) {
+            for line in stdout
+                .into_iter()
+                .flat_map(|out| BufReader::new(out).split(b'\n'))
+                .map_while(Result::ok)
+            {
                 // The receiver may be gone; the pipe must still be emptied.
                 sender.send(String::from_utf8_lossy(&line).into_owned()).ok();
             }
             drop(sender);
-            // A program closes its output just before it ends, and the signal must not replace its exit code.
+            // A program closes its output just before it ends, and the signal must not replace its
+            // exit code.
             std::thread::sleep(STOP);
         });
         let child = child.recv()?.with_context(|| format!("starting {name}"))?;
@@ -112,7 +132,9 @@ impl Process {
 
     /// Waits for the first line that is the JSON of a `T`, with or without `ready ` before it.
     pub fn ready<T: DeserializeOwned>(&self, limit: Duration) -> Result<T> {
-        self.wait_for(limit, |line| serde_json::from_str(line.strip_prefix("ready ").unwrap_or(line)).ok())
+        self.wait_for(limit, |line| {
+            serde_json::from_str(line.strip_prefix("ready ").unwrap_or(line)).ok()
+        })
     }
 
     /// Its process id.
@@ -149,10 +171,13 @@ impl Process {
 
     /// Waits for its end; fails if it still runs after `limit`.
     pub fn wait(&mut self, limit: Duration) -> Result<ExitStatus> {
-        eventually(&format!("{} ends", self.name), limit, || self.child.try_wait()?.context("it runs"))
+        eventually(&format!("{} ends", self.name), limit, || {
+            self.child.try_wait()?.context("it runs")
+        })
     }
 
-    /// Sends SIGTERM, and SIGKILL if that takes too long. Returns the output that has not been read.
+    /// Sends SIGTERM, and SIGKILL if that takes too long. Returns the output that has not been
+    /// read.
     pub fn stop(mut self) -> Vec<String> {
         self.signal(Signal::TERM);
         self.wait(STOP).ok();
@@ -162,7 +187,8 @@ impl Process {
 
     fn describe(&self, what: &str) -> String {
         let errors = self.errors();
-        let tail: Vec<&str> = errors.lines().skip(errors.lines().count().saturating_sub(5)).collect();
+        let tail: Vec<&str> =
+            errors.lines().skip(errors.lines().count().saturating_sub(5)).collect();
         format!("{} {what}; its log ends with:\n{}", self.name, tail.join("\n"))
     }
 }

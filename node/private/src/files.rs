@@ -22,7 +22,8 @@ pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
 
 /// Deletes a file durably, if it exists.
 pub(crate) fn remove(path: &Path) -> Result<(), Failure> {
-    match std::fs::remove_file(path).and_then(|()| path.parent().map_or(Ok(()), durable::sync_dir)) {
+    match std::fs::remove_file(path).and_then(|()| path.parent().map_or(Ok(()), durable::sync_dir))
+    {
         Err(error) if error.kind() != ErrorKind::NotFound => Err(Failure::file(path, &error)),
         _ => Ok(()),
     }
@@ -39,7 +40,9 @@ pub(crate) fn try_lock_shared(dir: &Path) -> Result<File, Failure> {
 }
 
 fn lock_with(dir: &Path, lock: fn(&File) -> Result<(), TryLockError>) -> Result<File, Failure> {
-    let file = durable::make_dir(dir).and_then(|()| File::open(dir)).map_err(|error| Failure::file(dir, &error))?;
+    let file = durable::make_dir(dir)
+        .and_then(|()| File::open(dir))
+        .map_err(|error| Failure::file(dir, &error))?;
     match lock(&file) {
         Ok(()) => Ok(file),
         Err(TryLockError::WouldBlock) => Err(Failure::text(

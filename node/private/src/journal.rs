@@ -5,11 +5,13 @@
 //! | `open` | the payments whose outcome no command has shown, oldest first. It exists only if there are any |
 //! | `keys/<keyed hash of an idempotency key>` | its payment |
 //!
-//! Each file is a nonce and an XChaCha20-Poly1305 ciphertext, under a key that follows from the account's private secret. So a stolen disk
-//! shows neither payees nor amounts. A command holds the directory's lock until it has printed its outcome.
+//! Each file is a nonce and an XChaCha20-Poly1305 ciphertext, under a key that follows from the
+//! account's private secret. So a stolen disk shows neither payees nor amounts. A command holds the
+//! directory's lock until it has printed its outcome.
 //!
-//! An idempotency key names one payment, public or private. So each kind looks for it in the other's journal, and holds this lock while it
-//! makes its own payment. Public payments share the lock. They lack the private secret, so the names of files follow from the public one.
+//! An idempotency key names one payment, public or private. So each kind looks for it in the
+//! other's journal, and holds this lock while it makes its own payment. Public payments share the
+//! lock. They lack the private secret, so the names of files follow from the public one.
 
 use crate::files;
 use crate::node::{journals_dir, retry};
@@ -49,7 +51,8 @@ pub(crate) struct Payment {
     /// Random. It tells equal requests apart.
     pub(crate) id: [u8; 32],
     pub(crate) request: Request,
-    /// What "all" meant when the first transfer was made. Money that arrives later is not part of it.
+    /// What "all" meant when the first transfer was made. Money that arrives later is not part of
+    /// it.
     pub(crate) all: Option<Amount>,
     /// The transfers that have run, what they have paid to the payee, and their fees.
     pub(crate) transfers: u32,
@@ -72,8 +75,13 @@ pub(crate) struct Pending {
 
 impl Pending {
     pub(crate) fn transfer(&self) -> Result<Transfer, Failure> {
-        let damaged =
-            |_| Failure::text(Exit::Failed, "damaged", "the journal has a transfer that this version cannot read");
+        let damaged = |_| {
+            Failure::text(
+                Exit::Failed,
+                "damaged",
+                "the journal has a transfer that this version cannot read",
+            )
+        };
         smt_pool::Data::from_bytes(&self.transfer).map_err(damaged)
     }
 }
@@ -84,29 +92,40 @@ impl Payment {
         Some(self.pending.as_ref()?.transfer().ok()?.spend.expires_ms())
     }
 
-    /// Counts the pending transfer, which has run. `withdrawal` is the number of its public payment.
+    /// Counts the pending transfer, which has run. `withdrawal` is the number of its public
+    /// payment.
     pub(crate) fn advance(&mut self, withdrawal: Option<Seq>) -> Result<(), Failure> {
-        let Some(Pending { amount, fees, is_last, .. }) = self.pending.take() else { return Ok(()) };
+        let Some(Pending { amount, fees, is_last, .. }) = self.pending.take() else {
+            return Ok(());
+        };
         let sums = self.paid.checked_add(amount).zip(self.fees.checked_add(fees));
-        (self.paid, self.fees) =
-            sums.ok_or_else(|| Failure::text(Exit::Failed, "overflow", "the payment exceeds 2^64"))?;
+        (self.paid, self.fees) = sums
+            .ok_or_else(|| Failure::text(Exit::Failed, "overflow", "the payment exceeds 2^64"))?;
         (self.transfers, self.is_complete) = (self.transfers.saturating_add(1), is_last);
         self.withdrawals.extend(withdrawal);
         Ok(())
     }
 }
 
-/// Keeps private payments from taking the idempotency key of a public one, until the returned lock is dropped.
+/// Keeps private payments from taking the idempotency key of a public one, until the returned lock
+/// is dropped.
 ///
 /// # Errors
-/// `idempotency_mismatch` if a private payment has the key, or `busy` if one is still being made after the timeout.
-pub fn reserve_key(network: &Network, seed: &Seed, idempotency_key: &str, timeout: Duration) -> Result<File, Failure> {
+/// `idempotency_mismatch` if a private payment has the key, or `busy` if one is still being made
+/// after the timeout.
+pub fn reserve_key(
+    network: &Network,
+    seed: &Seed,
+    idempotency_key: &str,
+    timeout: Duration,
+) -> Result<File, Failure> {
     let dir = dir_of(&journals_dir(network), &address_of(seed));
     let lock = retry(timeout, || files::try_lock_shared(&dir))?;
     check_unused(&key_file(&dir, seed, idempotency_key)).map(|()| lock)
 }
 
-/// Whether an account has private payments whose outcome no command has shown. It takes no secret to know that.
+/// Whether an account has private payments whose outcome no command has shown. It takes no secret
+/// to know that.
 #[must_use]
 pub fn has_open_payments(network: &Network, owner: &Address) -> bool {
     dir_of(&journals_dir(network), owner).join(OPEN).exists()
@@ -118,11 +137,13 @@ fn dir_of(parent: &Path, owner: &Address) -> PathBuf {
 
 fn key_file(dir: &Path, public: &Seed, idempotency_key: &str) -> PathBuf {
     let secret = Seed::new(blake3::derive_key("smt-node private journal: name", public.as_bytes()));
-    dir.join("keys").join(blake3::keyed_hash(secret.as_bytes(), idempotency_key.as_bytes()).to_string())
+    dir.join("keys")
+        .join(blake3::keyed_hash(secret.as_bytes(), idempotency_key.as_bytes()).to_string())
 }
 
 fn check_unused(key_file: &Path) -> Result<(), Failure> {
-    files::read(key_file)?.map_or(Ok(()), |_| Err(key_mismatch("a payment from the private balance")))
+    files::read(key_file)?
+        .map_or(Ok(()), |_| Err(key_mismatch("a payment from the private balance")))
 }
 
 /// The refusal of an idempotency key that stands for `other`.
@@ -147,17 +168,25 @@ impl Journal {
 
     /// A journal for reading, even while another command pays. Files are replaced atomically.
     pub(crate) fn unlocked(parent: &Path, seeds: &Seeds) -> Journal {
-        Journal { dir: dir_of(parent, &address_of(&seeds.public)), seeds: seeds.clone(), _lock: None }
+        Journal {
+            dir: dir_of(parent, &address_of(&seeds.public)),
+            seeds: seeds.clone(),
+            _lock: None,
+        }
     }
 
     pub(crate) fn open_payments(&self) -> Result<Vec<Payment>, Failure> {
         Ok(self.read(&self.dir.join(OPEN))?.unwrap_or_default())
     }
 
-    /// The payment that a request continues: that of its idempotency key, or else an equal open one.
+    /// The payment that a request continues: that of its idempotency key, or else an equal open
+    /// one.
     pub(crate) fn earlier(&self, request: &Request) -> Result<Option<Payment>, Failure> {
         let Some(key) = &request.idempotency_key else {
-            return Ok(self.open_payments()?.into_iter().find(|payment| payment.request == *request));
+            return Ok(self
+                .open_payments()?
+                .into_iter()
+                .find(|payment| payment.request == *request));
         };
         match self.by_key(key)? {
             Some(payment) if payment.request != *request => {
@@ -192,7 +221,8 @@ impl Journal {
         self.write(&self.dir.join(OPEN), &open)
     }
 
-    /// Closes these payments once their outcome is printed, and holds the lock until then. None of them may be pending.
+    /// Closes these payments once their outcome is printed, and holds the lock until then. None of
+    /// them may be pending.
     pub(crate) fn closing(self, payments: Vec<Payment>) -> Box<dyn Reported> {
         Box::new(Closing(self, payments))
     }
@@ -211,7 +241,10 @@ impl Journal {
     }
 
     fn cipher(&self) -> XChaCha20Poly1305 {
-        let key = Seed::new(blake3::derive_key("smt-node private journal: key", self.seeds.private.as_bytes()));
+        let key = Seed::new(blake3::derive_key(
+            "smt-node private journal: key",
+            self.seeds.private.as_bytes(),
+        ));
         XChaCha20Poly1305::new(key.as_bytes().into())
     }
 
@@ -257,7 +290,11 @@ mod tests {
     }
 
     fn complete(key: Option<&str>) -> Payment {
-        let request = Request { amount: Some(Amount(5)), idempotency_key: key.map(Into::into), ..Request::default() };
+        let request = Request {
+            amount: Some(Amount(5)),
+            idempotency_key: key.map(Into::into),
+            ..Request::default()
+        };
         Payment { request, is_complete: true, ..Payment::default() }
     }
 
@@ -305,7 +342,10 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         journal(&dir).store(&complete(None)).unwrap();
         let thief = Seeds { private: seeds(1).public, ..seeds(1) };
-        assert_eq!(Journal::unlocked(dir.path(), &thief).open_payments().unwrap_err().kind, "damaged");
+        assert_eq!(
+            Journal::unlocked(dir.path(), &thief).open_payments().unwrap_err().kind,
+            "damaged"
+        );
     }
 
     #[test]

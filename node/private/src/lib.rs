@@ -1,4 +1,5 @@
-//! The wallet for private payments. [`smt_pool`] has the notes and proofs; this crate adds the network and the disk.
+//! The wallet for private payments. [`smt_pool`] has the notes and proofs; this crate adds the
+//! network and the disk.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -11,11 +12,15 @@
 //!
 //! Invariants:
 //!
-//! - **Only the pool's log decides**, under a head that the pool's committee has signed. An endpoint's answer to a transfer never does.
-//! - **No query depends on the user's notes.** Every wallet fetches the whole log, and a new key signs each call, which the pool pays for.
-//! - **A payment has at most one transfer that can still run**, and that one expires within minutes.
+//! - **Only the pool's log decides**, under a head that the pool's committee has signed. An
+//!   endpoint's answer to a transfer never does.
+//! - **No query depends on the user's notes.** Every wallet fetches the whole log, and a new key
+//!   signs each call, which the pool pays for.
+//! - **A payment has at most one transfer that can still run**, and that one expires within
+//!   minutes.
 //!
-//! A network's directory has `pool/log`, `pool/proving.key`, and in `pool` a journal for each account.
+//! A network's directory has `pool/log`, `pool/proving.key`, and in `pool` a journal for each
+//! account.
 
 mod files;
 mod journal;

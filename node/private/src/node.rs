@@ -8,7 +8,9 @@ use smt_base::output::{Exit, Failure, duration, say};
 use smt_pool::{TRANSFER, TRANSFER_FUEL, Transfer};
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
-use smt_types::{Address, Bounded, Canonical, Epoch, NetworkKind, Operation, Payer, Seq, ShardAddress};
+use smt_types::{
+    Address, Bounded, Canonical, Epoch, NetworkKind, Operation, Payer, Seq, ShardAddress,
+};
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use smt_wallet::secret::Seed;
@@ -44,19 +46,20 @@ pub(crate) struct Signed {
 }
 
 impl Node {
-    /// `timeout` limits each wait for the network. The time to prove does not count. On a network of value, this prints a warning.
+    /// `timeout` limits each wait for the network. The time to prove does not count. On a network
+    /// of value, this prints a warning.
     ///
     /// # Errors
     /// The network is closed.
     pub fn new(remote: Remote, network: Network, timeout: Duration) -> Result<Node, Failure> {
         if network.genesis().is_closed() {
-            let text = "private payments need an open network: a closed one gives users no proofs of a pool's state";
+            let text = "private payments need an open network: a closed one gives users no proofs \
+                        of a pool's state";
             return Err(Failure::text(Exit::Failed, ErrorKind::NotAvailable.word(), text));
         }
         if NetworkKind::of_number(network.id()) == NetworkKind::Value {
-            say(
-                "warning: nobody outside this project has audited the pool's circuit. A flaw could lose or expose all that is in the pool",
-            );
+            say("warning: nobody outside this project has audited the pool's circuit. A flaw \
+                 could lose or expose all that is in the pool");
         }
         Ok(Node { remote, network, timeout, shown: RefCell::default() })
     }
@@ -84,8 +87,12 @@ impl Node {
         Duration::from_millis(self.network.genesis().epoch_ms.into()).saturating_mul(2)
     }
 
-    /// Repeats an attempt while it is unfinished, and leaves an endpoint whose signed state is too old.
-    pub(crate) fn retry<T>(&self, mut attempt: impl FnMut() -> Result<T, Failure>) -> Result<T, Failure> {
+    /// Repeats an attempt while it is unfinished, and leaves an endpoint whose signed state is too
+    /// old.
+    pub(crate) fn retry<T>(
+        &self,
+        mut attempt: impl FnMut() -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
         let leave_if_stale = |failure: &Failure| {
             if failure.kind == STALE
                 && let Ok(connection) = self.remote.connection()
@@ -96,11 +103,13 @@ impl Node {
         retry(self.timeout, || attempt().inspect_err(leave_if_stale))
     }
 
-    /// A value in a recent signed state. Each call sees the state of the one before it, or a later one.
+    /// A value in a recent signed state. Each call sees the state of the one before it, or a later
+    /// one.
     pub(crate) fn signed(&self, object: &Address, key: &[u8]) -> Result<Signed, Failure> {
         let (value, header) = self.remote.object_value(&self.network, object, key)?;
         let time_us = header.dense.time_us;
-        let age = UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(Duration::from_micros(time_us));
+        let age =
+            UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(Duration::from_micros(time_us));
         if age > AGE_MAX.saturating_add(self.lag()) {
             return Err(stale(&format!("is {} old by this machine's clock", duration(age))));
         }
@@ -111,7 +120,8 @@ impl Node {
         Ok(Signed { value, time_us })
     }
 
-    /// A number that the first shard keeps under the address of zeros, in a signed state. A missing row stands for 0.
+    /// A number that the first shard keeps under the address of zeros, in a signed state. A missing
+    /// row stands for 0.
     pub(crate) fn shard_row<T: Canonical + Default>(&self, key: u8) -> Result<T, Failure> {
         let value = self.signed(&Address::default(), &[key])?.value;
         Ok(value.and_then(|bytes| T::from_bytes(&bytes, bytes.len()).ok()).unwrap_or_default())
@@ -125,14 +135,21 @@ impl Node {
         number: u32,
         read: Option<ReadMode>,
     ) -> Result<Vec<u8>, Failure> {
-        let (object, arguments) = (self.network.show(object).into(), HexBytes(smt_pool::Data::to_bytes(&(number,))));
+        let (object, arguments) =
+            (self.network.show(object).into(), HexBytes(smt_pool::Data::to_bytes(&(number,))));
         let request = ReadObject { object, method, arguments, read, after: None };
         Ok(self.retry(|| self.remote.call::<methods::ReadObject>(&request))?.answer.0)
     }
 
-    /// Submits a transfer with a new key. The call's expiry follows from the time of a signed state, because this machine's clock could
-    /// identify it. The pool pays, because the purchase of a key's gas would identify the user too.
-    pub(crate) fn submit(&self, pool: Address, transfer: &Transfer, time_us: u64) -> Result<(), Failure> {
+    /// Submits a transfer with a new key. The call's expiry follows from the time of a signed
+    /// state, because this machine's clock could identify it. The pool pays, because the purchase
+    /// of a key's gas would identify the user too.
+    pub(crate) fn submit(
+        &self,
+        pool: Address,
+        transfer: &Transfer,
+        time_us: u64,
+    ) -> Result<(), Failure> {
         let key = SecretKey::from_seed(*Seed::generate()?.as_bytes());
         let operation = Operation {
             network: self.network.id(),
@@ -140,13 +157,18 @@ impl Node {
             caller: key.public(),
             lane: 0,
             seq: Seq(0),
-            expires_us: time_us.saturating_add(CALL_US).min(transfer.spend.expires_ms().saturating_mul(1_000)),
+            expires_us: time_us
+                .saturating_add(CALL_US)
+                .min(transfer.spend.expires_ms().saturating_mul(1_000)),
             fuel: TRANSFER_FUEL,
             payer: Payer::Object,
             method: TRANSFER,
             arguments: Bounded::truncated(transfer.to_arguments()),
         };
-        let request = SubmitOperation { operation: HexBytes(operation.sign(&key).to_bytes()), timeout_ms: None };
+        let request = SubmitOperation {
+            operation: HexBytes(operation.sign(&key).to_bytes()),
+            timeout_ms: None,
+        };
         self.remote.call::<methods::SubmitOperation>(&request).map(drop)
     }
 }
@@ -155,8 +177,9 @@ fn pool_dir(network: &Network) -> PathBuf {
     network.dir().join("pool")
 }
 
-/// The directory of the private journals. A transfer stays valid across a restart of the network, so they stay with the network that has
-/// founded the pool. The copy of the log does not, because a restart can lose its last entries.
+/// The directory of the private journals. A transfer stays valid across a restart of the network,
+/// so they stay with the network that has founded the pool. The copy of the log does not, because a
+/// restart can lose its last entries.
 pub(crate) fn journals_dir(network: &Network) -> PathBuf {
     let founder = network.genesis().pool_origin(network.hash()).network.network;
     if founder == network.id() {
@@ -167,7 +190,10 @@ pub(crate) fn journals_dir(network: &Network) -> PathBuf {
 }
 
 /// Repeats an attempt while it is unfinished, until the timeout.
-pub(crate) fn retry<T>(timeout: Duration, mut attempt: impl FnMut() -> Result<T, Failure>) -> Result<T, Failure> {
+pub(crate) fn retry<T>(
+    timeout: Duration,
+    mut attempt: impl FnMut() -> Result<T, Failure>,
+) -> Result<T, Failure> {
     let started = Instant::now();
     loop {
         match attempt() {
@@ -179,7 +205,8 @@ pub(crate) fn retry<T>(timeout: Duration, mut attempt: impl FnMut() -> Result<T,
     }
 }
 
-/// An endpoint can make the preparation of a payment fail, so such a failure must not look like the end of an earlier payment.
+/// An endpoint can make the preparation of a payment fail, so such a failure must not look like the
+/// end of an earlier payment.
 pub(crate) fn before_payment(mut failure: Failure) -> Failure {
     failure.message.push_str("\nthis command has sent nothing, but an earlier one may have");
     failure.exit = Exit::Unfinished;

@@ -1,5 +1,5 @@
-//! The network's pool. Its address follows from its program and its terms, and those follow from the genesis. So the object at that address
-//! is the right one, no matter who has created it.
+//! The network's pool. Its address follows from its program and its terms, and those follow from
+//! the genesis. So the object at that address is the right one, no matter who has created it.
 
 use crate::files;
 use crate::node::{Node, before_payment, not_shown};
@@ -9,12 +9,13 @@ use smt_api::schema::ObjectQuery;
 use smt_base::output::{Exit, Failure, say};
 use smt_ledger::objects::{UNITS_KEY, founded_address, price_of};
 use smt_pool::{
-    Data as _, GUESTS_RATE, HEAD_KEY, Head, KEY_FILE_BYTES_MAX, KEY_PART, KeyFile, Pool, Prover, ProverError, Terms,
-    VerifyingKey,
+    Data as _, GUESTS_RATE, HEAD_KEY, Head, KEY_FILE_BYTES_MAX, KEY_PART, KeyFile, Pool, Prover,
+    ProverError, Terms, VerifyingKey,
 };
 use smt_types::Address;
 
-/// A wallet pays the price that storage has after so many more units, so that a purchase by somebody else rarely makes its fee too low.
+/// A wallet pays the price that storage has after so many more units, so that a purchase by
+/// somebody else rarely makes its fee too low.
 const UNITS_AHEAD: u32 = 16;
 
 /// The pool that a genesis names. It lives in the first shard, and may not have been created yet.
@@ -30,7 +31,8 @@ impl NetworkPool {
     /// The pool of the node's network. It asks the node nothing.
     ///
     /// # Errors
-    /// `no_pool` if the genesis names none, `other_program` if this release cannot use it, or `bad_proving_key` if its key is too weak.
+    /// `no_pool` if the genesis names none, `other_program` if this release cannot use it, or
+    /// `bad_proving_key` if its key is too weak.
     pub fn of(node: &Node) -> Result<NetworkPool, Failure> {
         let (genesis, program) = (node.network.genesis(), smt_pool::program_hash());
         if genesis.pool.is_none() && !genesis.is_development() {
@@ -38,12 +40,16 @@ impl NetworkPool {
             return Err(Failure::text(Exit::Failed, "no_pool", text));
         }
         if genesis.pool.as_ref().is_some_and(|named| named.program != program) {
-            let text = "this network's pool runs another program than this wallet knows; use the release that has founded the network";
+            let text = "this network's pool runs another program than this wallet knows; use the \
+                        release that has founded the network";
             return Err(Failure::text(Exit::Failed, "other_program", text));
         }
         let terms = smt_pool::terms(genesis, &node.network.hash());
         let shard = Address::default().shard(genesis.pool_origin(node.network.hash()).level);
-        let pool = NetworkPool { address: founded_address(shard, &program, &terms.to_arguments(), GUESTS_RATE), terms };
+        let pool = NetworkPool {
+            address: founded_address(shard, &program, &terms.to_arguments(), GUESTS_RATE),
+            terms,
+        };
         pool.verifying_key()?.check_strength(genesis.kind()).map_err(bad_key)?;
         Ok(pool)
     }
@@ -60,7 +66,8 @@ impl NetworkPool {
         }
     }
 
-    /// Its head in the newest signed state, and the time of that state. It fails until the pool is there with its whole proving key.
+    /// Its head in the newest signed state, and the time of that state. It fails until the pool is
+    /// there with its whole proving key.
     pub(crate) fn head(&self, node: &Node) -> Result<(Head, u64), Failure> {
         let signed = node.signed(&self.address, HEAD_KEY)?;
         let head = signed.value.and_then(|value| Head::from_bytes(&value).ok());
@@ -75,11 +82,18 @@ impl NetworkPool {
             let in_use: u32 = node.retry(|| node.shard_row(UNITS_KEY))?;
             let ahead = in_use.saturating_add(UNITS_AHEAD).min(prices.units_max.saturating_sub(1));
             // A restart can change the network's prices, but the pool keeps its terms.
-            let factor = price_of(&prices, ahead, 1).map(|price| price.0.div_ceil(self.terms.unit_price.max(1)));
-            let power = factor.and_then(u64::checked_next_power_of_two).and_then(u64::checked_ilog2);
+            let factor = price_of(&prices, ahead, 1)
+                .map(|price| price.0.div_ceil(self.terms.unit_price.max(1)));
+            let power =
+                factor.and_then(u64::checked_next_power_of_two).and_then(u64::checked_ilog2);
             doublings = power.and_then(|count| count.try_into().ok()).unwrap_or(0);
         }
-        Ok(Pool { address: self.address, terms: self.terms.clone(), fee: node.network.fee(), doublings })
+        Ok(Pool {
+            address: self.address,
+            terms: self.terms.clone(),
+            fee: node.network.fee(),
+            doublings,
+        })
     }
 
     pub(crate) fn verifying_key(&self) -> Result<VerifyingKey, Failure> {
@@ -102,14 +116,16 @@ impl NetworkPool {
         say("fetching the pool's proving key, which has about 5 MB; that happens once");
         let mut file = KeyFile::default();
         for number in 0..u32::MAX {
-            let part = Vec::<u8>::from_bytes(&node.read(&self.address, KEY_PART, number, None)?).unwrap_or_default();
+            let part = Vec::<u8>::from_bytes(&node.read(&self.address, KEY_PART, number, None)?)
+                .unwrap_or_default();
             let is_whole = part.len() == smt_pool::KEY_PART_BYTES;
             file.0.extend(part);
             if !is_whole || file.0.len() > KEY_FILE_BYTES_MAX {
                 break;
             }
         }
-        let text = "the node has sent another proving key than the genesis names; use another node (--rpc URL)";
+        let text = "the node has sent another proving key than the genesis names; use another \
+                    node (--rpc URL)";
         if file.hash() == self.terms.proving_key {
             Ok(file)
         } else {

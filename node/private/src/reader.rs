@@ -19,15 +19,19 @@ const FETCHED_MIN: usize = 512;
 const OLDER: &str = "is older than one that this wallet has seen";
 
 /// The pool's log and its fees, for a command that pays.
-pub(crate) fn open_for_payment<'a>(node: &'a Node, pool: &'a NetworkPool) -> Result<(Pool, Reader<'a>), Failure> {
+pub(crate) fn open_for_payment<'a>(
+    node: &'a Node,
+    pool: &'a NetworkPool,
+) -> Result<(Pool, Reader<'a>), Failure> {
     let opened = Reader::open(node, pool).and_then(|reader| Ok((pool.priced(node)?, reader)));
     opened.map_err(before_payment)
 }
 
 /// Where a wallet that has `stored` of `all` entries begins to fetch.
 ///
-/// A wallet's copy often ends with its own entry, so asking for the next one would name the user. It goes back by one or two whole blocks
-/// instead. Their length is a power of two, so the request shows only roughly how long the wallet has been away.
+/// A wallet's copy often ends with its own entry, so asking for the next one would name the user.
+/// It goes back by one or two whole blocks instead. Their length is a power of two, so the request
+/// shows only roughly how long the wallet has been away.
 fn first_to_fetch(stored: usize, all: usize) -> usize {
     let block = all.saturating_sub(stored).max(FETCHED_MIN).next_power_of_two();
     all.saturating_sub(all.checked_rem(block).unwrap_or(0)).saturating_sub(block)
@@ -39,11 +43,13 @@ pub(crate) struct State {
     pub(crate) head: Head,
     /// The time of the state.
     pub(crate) time_us: u64,
-    /// No call that the head lacks can run at an earlier time. The log's time stands still while a shard is idle.
+    /// No call that the head lacks can run at an earlier time. The log's time stands still while a
+    /// shard is idle.
     log_time_us: u64,
 }
 
-/// A pool's whole log, up to a signed head. The wallet keeps a copy, and never accepts an older head.
+/// A pool's whole log, up to a signed head. The wallet keeps a copy, and never accepts an older
+/// head.
 pub(crate) struct Reader<'a> {
     source: Source<'a>,
     pub(crate) state: State,
@@ -53,29 +59,41 @@ pub(crate) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// If the node knows entries that are not signed yet, this waits for them. So a payee sees a payment as soon as its payer does.
+    /// If the node knows entries that are not signed yet, this waits for them. So a payee sees a
+    /// payment as soon as its payer does.
     pub(crate) fn open(node: &'a Node, pool: &'a NetworkPool) -> Result<Reader<'a>, Failure> {
         let source = Source { node, pool };
         let stored = files::read(&source.path())?;
-        let mut stored = stored.and_then(|bytes| Vec::<Entry>::from_bytes(&bytes).ok()).unwrap_or_default();
+        let mut stored =
+            stored.and_then(|bytes| Vec::<Entry>::from_bytes(&bytes).ok()).unwrap_or_default();
         let (seen, state) = (stored.len(), node.retry(|| source.state(0))?);
         stored.truncate(first_to_fetch(seen, state.head.entries as usize));
         let log = match source.extend(&stored, &state.head, seen) {
             // The fault may be in the copy.
-            Err(failure) if failure.exit == Exit::Failed && !stored.is_empty() => source.extend(&[], &state.head, 0)?,
+            Err(failure) if failure.exit == Exit::Failed && !stored.is_empty() => {
+                source.extend(&[], &state.head, 0)?
+            }
             log => log?,
         };
-        // A confirmed read also moves the log's time, so that the next signed state shows what has expired.
+        // A confirmed read also moves the log's time, so that the next signed state shows what has
+        // expired.
         let unsigned = source.page(state.head.entries, Some(ReadMode::Confirmed))?;
-        let (known, mut reader) =
-            (log.entries().len().saturating_add(unsigned.len()), Reader { source, state, log, stored: seen });
+        let (known, mut reader) = (
+            log.entries().len().saturating_add(unsigned.len()),
+            Reader { source, state, log, stored: seen },
+        );
         if !unsigned.is_empty() {
             node.retry(|| {
                 reader.refresh()?;
-                if reader.log.entries().len() < known { Err(not_shown("the pool's newest entries")) } else { Ok(()) }
+                if reader.log.entries().len() < known {
+                    Err(not_shown("the pool's newest entries"))
+                } else {
+                    Ok(())
+                }
             })?;
         }
-        // This comes last, and is not repeated. Otherwise an endpoint could offer one old head after another, and see where the copy ends.
+        // This comes last, and is not repeated. Otherwise an endpoint could offer one old head
+        // after another, and see where the copy ends.
         if reader.log.entries().len() < seen { Err(stale(OLDER)) } else { Ok(reader) }
     }
 
@@ -84,7 +102,8 @@ impl<'a> Reader<'a> {
         let seen = self.log.entries().len();
         let state = self.source.state(seen)?;
         if state.head.digest != self.state.head.digest {
-            self.log = self.source.extend(self.log.entries(), &state.head, seen.max(self.stored))?;
+            self.log =
+                self.source.extend(self.log.entries(), &state.head, seen.max(self.stored))?;
         }
         self.state = state;
         Ok(())
@@ -107,7 +126,8 @@ impl Source<'_> {
     }
 
     fn state(&self, seen: usize) -> Result<State, Failure> {
-        // The time comes first. Otherwise a transfer could run between the two states, and be taken for an expired one.
+        // The time comes first. Otherwise a transfer could run between the two states, and be taken
+        // for an expired one.
         let log_time_us = self.node.shard_row(TIME_KEY)?;
         let (head, time_us) = self.pool.head(self.node)?;
         if (head.entries as usize) < seen {
@@ -116,17 +136,22 @@ impl Source<'_> {
         Ok(State { head, time_us, log_time_us })
     }
 
-    /// Fetches the entries between `known` and the head, and verifies all. It stores them if they are more than the `stored` ones.
+    /// Fetches the entries between `known` and the head, and verifies all. It stores them if they
+    /// are more than the `stored` ones.
     fn extend(&self, known: &[Entry], head: &Head, stored: usize) -> Result<Log, Failure> {
         let (mut entries, mut reported) = (known.to_vec(), Instant::now());
-        while let Some(from) = u32::try_from(entries.len()).ok().filter(|from| *from < head.entries) {
+        while let Some(from) = u32::try_from(entries.len()).ok().filter(|from| *from < head.entries)
+        {
             if reported.elapsed() > PROGRESS {
                 say(&format!("fetched {from} of the pool's {} entries", head.entries));
                 reported = Instant::now();
             }
-            let text = "the node does not send all entries of the pool; use another node (--rpc URL)";
+            let text =
+                "the node does not send all entries of the pool; use another node (--rpc URL)";
             let withheld = || Failure::text(Exit::Unfinished, "incomplete_log", text);
-            let fetch = || Some(self.page(from, None)?).filter(|page| !page.is_empty()).ok_or_else(withheld);
+            let fetch = || {
+                Some(self.page(from, None)?).filter(|page| !page.is_empty()).ok_or_else(withheld)
+            };
             entries.extend(self.node.retry(fetch)?);
         }
         let log = Log::new(entries, head).map_err(|_| false_log())?;
@@ -137,13 +162,14 @@ impl Source<'_> {
     }
 
     fn page(&self, from: u32, read: Option<ReadMode>) -> Result<Vec<Entry>, Failure> {
-        Vec::<Entry>::from_bytes(&self.node.read(&self.pool.address, ENTRIES, from, read)?).map_err(|_| false_log())
+        Vec::<Entry>::from_bytes(&self.node.read(&self.pool.address, ENTRIES, from, read)?)
+            .map_err(|_| false_log())
     }
 }
 
 fn false_log() -> Failure {
-    let text =
-        "the node has sent other entries of the pool than its committee has signed; use another node (--rpc URL)";
+    let text = "the node has sent other entries of the pool than its committee has signed; use \
+                another node (--rpc URL)";
     Failure::text(Exit::Failed, "false_log", text)
 }
 
@@ -156,10 +182,18 @@ mod tests {
         for all in [0, 1, 511, 1_023, 1_024, 5_000, 200_000] {
             let firsts: Vec<usize> = (0..=all).map(|stored| first_to_fetch(stored, all)).collect();
             for (stored, first) in firsts.iter().enumerate() {
-                assert!(*first <= stored && all - first <= 4 * (all - stored).max(FETCHED_MIN), "{stored} of {all}");
+                assert!(
+                    *first <= stored && all - first <= 4 * (all - stored).max(FETCHED_MIN),
+                    "{stored} of {all}"
+                );
             }
-            // Each request is also that of many wallets whose copies end elsewhere, unless it asks for everything.
-            assert!(firsts.chunk_by(|a, b| a == b).all(|same| same[0] == 0 || same.len() >= FETCHED_MIN));
+            // Each request is also that of many wallets whose copies end elsewhere, unless it asks
+            // for everything.
+            assert!(
+                firsts
+                    .chunk_by(|a, b| a == b)
+                    .all(|same| same[0] == 0 || same.len() >= FETCHED_MIN)
+            );
         }
     }
 }

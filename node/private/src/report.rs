@@ -24,18 +24,21 @@ const TIME_MAX: Duration = Duration::from_secs(253_402_300_799);
 /// # Errors
 /// No signed state shows the pool.
 pub fn pool(node: &Node, named: &NetworkPool) -> Result<Report, Failure> {
-    let ((head, _), pool, key) = (node.retry(|| named.head(node))?, named.priced(node)?, named.verifying_key()?);
+    let ((head, _), pool, key) =
+        (node.retry(|| named.head(node))?, named.priced(node)?, named.verifying_key()?);
     let (address, trust) = (node.network.show(&pool.address), key.trust());
     let word = match (key.is_insecure(), key.is_solo()) {
         (true, _) => "insecure",
         (_, true) => "solo",
         _ => "ceremony",
     };
-    let (program, fee, least) = (smt_pool::program_hash(), pool.storage_fee(), pool.least_deposit());
+    let (program, fee, least) =
+        (smt_pool::program_hash(), pool.storage_fee(), pool.least_deposit());
     let gas_fee = pool.gas_fee();
     let human = format!(
-        "pool           {address}\nprogram        {program}, sealed\nkey            {trust}\nshielded       {}\nentries        {}\n\
-         storage fee    {fee}\ngas fee        {gas_fee}\nleast deposit  {least}",
+        "pool           {address}\nprogram        {program}, sealed\nkey            \
+         {trust}\nshielded       {}\nentries        {}\nstorage fee    {fee}\ngas fee        \
+         {gas_fee}\nleast deposit  {least}",
         head.shielded, head.entries
     );
     let json = json!({
@@ -45,21 +48,34 @@ pub fn pool(node: &Node, named: &NetworkPool) -> Result<Report, Failure> {
     Ok(Report::new(human, json))
 }
 
-/// An account's private balance. With the owner's secrets, it also lists this wallet's payments that can still take money from it.
+/// An account's private balance. With the owner's secrets, it also lists this wallet's payments
+/// that can still take money from it.
 ///
 /// # Errors
 /// The node does not show the log, or the journal is damaged.
-pub fn balance(node: &Node, pool: &NetworkPool, key: &ViewingKey, owner: Option<&Seeds>) -> Result<Report, Failure> {
+pub fn balance(
+    node: &Node,
+    pool: &NetworkPool,
+    key: &ViewingKey,
+    owner: Option<&Seeds>,
+) -> Result<Report, Failure> {
     let reader = Reader::open(node, pool)?;
-    let (account, pool, time_us) = (reader.log.scan(key), node.network.show(&pool.address), reader.state.time_us);
+    let (account, pool, time_us) =
+        (reader.log.scan(key), node.network.show(&pool.address), reader.state.time_us);
     let (balance, notes) = (account.balance(), account.notes.len());
-    let mut open = owner
-        .map_or(Ok(Vec::new()), |seeds| Journal::unlocked(&journals_dir(node.network()), seeds).open_payments())?;
-    let can_run = |pending: &Pending| pending.transfer().is_ok_and(|transfer| reader.status(&transfer) == Status::Open);
+    let mut open = owner.map_or(Ok(Vec::new()), |seeds| {
+        Journal::unlocked(&journals_dir(node.network()), seeds).open_payments()
+    })?;
+    let can_run = |pending: &Pending| {
+        pending.transfer().is_ok_and(|transfer| reader.status(&transfer) == Status::Open)
+    };
     open.retain(|payment| payment.pending.as_ref().is_some_and(can_run));
     let (open_lines, open): (Vec<_>, Vec<_>) = open.iter().map(open_payment).unzip();
 
-    let mut all = vec![format!("private balance {balance}, in {notes} {}", if notes == 1 { "note" } else { "notes" })];
+    let mut all = vec![format!(
+        "private balance {balance}, in {notes} {}",
+        if notes == 1 { "note" } else { "notes" }
+    )];
     all.extend(open_lines.iter().map(|line| format!("not deducted yet: {line}")));
     all.extend([
         format!("verified in the signed state of {}", time(Duration::from_micros(time_us))),
@@ -72,17 +88,24 @@ pub fn balance(node: &Node, pool: &NetworkPool, key: &ViewingKey, owner: Option<
     Ok(Report::new(lines(all), json))
 }
 
-/// A line and a JSON object for each private payment whose outcome no command has shown. It asks no node.
+/// A line and a JSON object for each private payment whose outcome no command has shown. It asks no
+/// node.
 ///
 /// # Errors
 /// The journal is damaged.
 pub fn open_payments(network: &Network, seeds: &Seeds) -> Result<Vec<(String, Value)>, Failure> {
-    Ok(Journal::unlocked(&journals_dir(network), seeds).open_payments()?.iter().map(open_payment).collect())
+    Ok(Journal::unlocked(&journals_dir(network), seeds)
+        .open_payments()?
+        .iter()
+        .map(open_payment)
+        .collect())
 }
 
 fn open_payment(payment: &Payment) -> (String, Value) {
-    let (Request { payee, amount, memo, idempotency_key }, expiry) = (&payment.request, expiry(payment));
-    let until = expiry.as_ref().map(|time| format!(", with the deadline {time}")).unwrap_or_default();
+    let (Request { payee, amount, memo, idempotency_key }, expiry) =
+        (&payment.request, expiry(payment));
+    let until =
+        expiry.as_ref().map(|time| format!(", with the deadline {time}")).unwrap_or_default();
     let json = json!({
         "payee": payee, "amount": amount.or(payment.all).map(|amount| amount.to_string()), "memo": hex::encode(memo),
         "idempotency_key": idempotency_key, "expires": expiry,
@@ -101,21 +124,32 @@ pub(crate) fn expiry(payment: &Payment) -> Option<String> {
 /// The node does not show the log.
 pub fn history(node: &Node, pool: &NetworkPool, key: &ViewingKey) -> Result<Report, Failure> {
     let history = Reader::open(node, pool)?.log.scan(key).history;
-    let (texts, entries): (Vec<_>, Vec<_>) = history.iter().rev().map(|entry| event(node, pool, entry)).unzip();
+    let (texts, entries): (Vec<_>, Vec<_>) =
+        history.iter().rev().map(|entry| event(node, pool, entry)).unzip();
     let human = if texts.is_empty() { "no private payments".to_owned() } else { lines(texts) };
     Ok(Report::new(human, json!({ "pool": node.network.show(&pool.address), "entries": entries })))
 }
 
-fn event(node: &Node, pool: &NetworkPool, Event { entry, time_ms, amount, fees, kind }: &Event) -> (String, Value) {
+fn event(
+    node: &Node,
+    pool: &NetworkPool,
+    Event { entry, time_ms, amount, fees, kind }: &Event,
+) -> (String, Value) {
     let (word, sign, payee, memo) = match kind {
         EventKind::Deposited => ("shielded", "+", None, ""),
         EventKind::Received { memo } => ("received", "+", None, memo.as_str()),
-        EventKind::Sent { payee } => ("sent", "-", payee.map(|payee| payee.to_bech32(node.network.hrp())), ""),
-        EventKind::Withdrawn { payee, memo, .. } => ("unshielded", "-", Some(node.network.show(payee)), memo.as_str()),
+        EventKind::Sent { payee } => {
+            ("sent", "-", payee.map(|payee| payee.to_bech32(node.network.hrp())), "")
+        }
+        EventKind::Withdrawn { payee, memo, .. } => {
+            ("unshielded", "-", Some(node.network.show(payee)), memo.as_str())
+        }
         EventKind::Merged => ("merged", "", None, ""),
     };
     let id = match kind {
-        EventKind::Withdrawn { number, .. } => Some(PaymentId::of_message(&pool.address, *number).to_string()),
+        EventKind::Withdrawn { number, .. } => {
+            Some(PaymentId::of_message(&pool.address, *number).to_string())
+        }
         _ => None,
     };
     let mut text = format!("{}  {sign}{amount} {word}", time(Duration::from_millis(*time_ms)));
@@ -131,16 +165,18 @@ fn event(node: &Node, pool: &NetworkPool, Event { entry, time_ms, amount, fees, 
 }
 
 fn time(since_1970: Duration) -> String {
-    humantime::format_rfc3339_seconds(UNIX_EPOCH.checked_add(since_1970.min(TIME_MAX)).unwrap_or(UNIX_EPOCH))
-        .to_string()
+    humantime::format_rfc3339_seconds(
+        UNIX_EPOCH.checked_add(since_1970.min(TIME_MAX)).unwrap_or(UNIX_EPOCH),
+    )
+    .to_string()
 }
 
 /// Names the fees before anything is signed or proven.
 pub(crate) fn announce_fees(pool @ Pool { fee, .. }: &Pool) {
     if *fee > Amount::ZERO {
         say(&format!(
-            "this pool charges {} for the storage of each deposit or transfer and {} for the gas of each transfer, and the network \
-            charges {fee} for each payment in or out",
+            "this pool charges {} for the storage of each deposit or transfer and {} for the gas \
+             of each transfer, and the network charges {fee} for each payment in or out",
             pool.storage_fee(),
             pool.gas_fee()
         ));
@@ -150,7 +186,9 @@ pub(crate) fn announce_fees(pool @ Pool { fee, .. }: &Pool) {
 pub(crate) fn shielded(node: &Node, pool: &Pool, sent: &Sent, note: Amount) -> Report {
     let (id, fee, storage_fee) = (sent.entry.id(), pool.fee, pool.storage_fee().0);
     let mut human = format!("shielded {note}\n{VERIFIED}");
-    human.extend((fee.0 > 0 || storage_fee > 0).then(|| format!("\nfee {fee}, storage fee {storage_fee}")));
+    human.extend(
+        (fee.0 > 0 || storage_fee > 0).then(|| format!("\nfee {fee}, storage fee {storage_fee}")),
+    );
     human.push_str(&format!("\npayment {id}{}", resumed(sent.resumed, sent.entry.key.is_some())));
     let json = json!({
         "id": id.to_string(), "stage": "final", "paid": true, "pool": node.network.show(&pool.address),
@@ -162,23 +200,45 @@ pub(crate) fn shielded(node: &Node, pool: &Pool, sent: &Sent, note: Amount) -> R
 
 /// The ids of the public payments that the pool has made for a payment.
 fn ids(pool: &Pool, payment: &Payment) -> Vec<String> {
-    payment.withdrawals.iter().map(|number| PaymentId::of_message(&pool.address, *number).to_string()).collect()
+    payment
+        .withdrawals
+        .iter()
+        .map(|number| PaymentId::of_message(&pool.address, *number).to_string())
+        .collect()
 }
 
-/// A complete payment, and whether an earlier command has begun it. `left` is the balance after a payment of everything.
-pub(crate) fn paid(node: &Node, pool: &Pool, (payment, is_resumed): (&Payment, bool), left: Option<Amount>) -> Report {
-    let Payment { request: Request { payee, memo, idempotency_key, .. }, transfers, paid, fees, .. } = payment;
+/// A complete payment, and whether an earlier command has begun it. `left` is the balance after a
+/// payment of everything.
+pub(crate) fn paid(
+    node: &Node,
+    pool: &Pool,
+    (payment, is_resumed): (&Payment, bool),
+    left: Option<Amount>,
+) -> Report {
+    let Payment {
+        request: Request { payee, memo, idempotency_key, .. },
+        transfers,
+        paid,
+        fees,
+        ..
+    } = payment;
     let mut human = if PrivateAddress::has_prefix(payee) {
         format!("paid {paid} in private to {payee}\n{VERIFIED}")
     } else {
-        format!("unshielded {paid} to {payee}\n{VERIFIED}. The payee can spend it within a few epochs")
+        format!(
+            "unshielded {paid} to {payee}\n{VERIFIED}. The payee can spend it within a few epochs"
+        )
     };
     human.extend((*fees > Amount::ZERO).then(|| format!("\nfee {fees}")));
     let ids = ids(pool, payment);
-    human
-        .extend(ids.iter().map(|id| format!("\npayment {id}; its receipt: smt-node wallet receipt {id} --at {payee}")));
+    human.extend(ids.iter().map(|id| {
+        format!("\npayment {id}; its receipt: smt-node wallet receipt {id} --at {payee}")
+    }));
     human.extend(left.filter(|left| *left > Amount::ZERO).map(|left| {
-        format!("\n{left} is left; a note stays if it is worth no more than the fee of spending it, or if the payment has not reached it")
+        format!(
+            "\n{left} is left; a note stays if it is worth no more than the fee of spending it, \
+             or if the payment has not reached it"
+        )
     }));
     human.push_str(resumed(is_resumed, idempotency_key.is_some()));
     let json = json!({
@@ -211,16 +271,26 @@ pub(crate) fn finished(
         }));
         ended.extend((!is_open).then_some(payment));
     }
-    let human = if texts.is_empty() { "no open private payments".to_owned() } else { texts.join("\n") };
+    let human =
+        if texts.is_empty() { "no open private payments".to_owned() } else { texts.join("\n") };
     if ended.len() == payments.len() {
-        return Ok(Report { human, json: json!({ "payments": payments }), reported: Some(journal.closing(ended)) });
+        return Ok(Report {
+            human,
+            json: json!({ "payments": payments }),
+            reported: Some(journal.closing(ended)),
+        });
     }
     let text = format!("some private payments are still open\n{human}");
-    let mut failure = Failure::text(Exit::Unfinished, "outcome_unknown", text).with("payments", payments);
+    let mut failure =
+        Failure::text(Exit::Unfinished, "outcome_unknown", text).with("payments", payments);
     failure.reported = Some(journal.closing(ended));
     Err(failure)
 }
 
 fn terms(request: &Request) -> String {
-    format!("{} to {}", request.amount.map_or("everything".to_owned(), |amount| amount.to_string()), request.payee)
+    format!(
+        "{} to {}",
+        request.amount.map_or("everything".to_owned(), |amount| amount.to_string()),
+        request.payee
+    )
 }

@@ -1,4 +1,5 @@
-//! A deposit: a public payment to the pool, whose memo hides the owner of the new note. The public wallet's rules and journal apply.
+//! A deposit: a public payment to the pool, whose memo hides the owner of the new note. The public
+//! wallet's rules and journal apply.
 
 use crate::journal::Journal;
 use crate::node::{Node, before_payment};
@@ -18,7 +19,8 @@ use std::time::Duration;
 /// What the user wants to move into the pool.
 #[derive(Clone, Debug)]
 pub struct Deposit {
-    /// `None` for the whole public balance, less the network's fee. The pool takes its storage fee from it.
+    /// `None` for the whole public balance, less the network's fee. The pool takes its storage fee
+    /// from it.
     pub amount: Option<Amount>,
     /// All requests with this key stand for one payment.
     pub idempotency_key: Option<String>,
@@ -31,10 +33,18 @@ pub struct Deposit {
 /// Makes or continues a deposit, and waits for the pool's verified answer.
 ///
 /// # Errors
-/// `deposit_too_small`, the pool's refusal, and those of a public payment; or no signed state shows the pool.
-pub fn shield(node: &Node, named: &NetworkPool, seeds: &Seeds, deposit: &Deposit) -> Result<Report, Failure> {
-    // Otherwise two commands could choose two memos for one idempotency key, or one memo for two deposits.
-    let lock = node.retry(|| Journal::try_lock(&crate::node::journals_dir(node.network()), seeds))?;
+/// `deposit_too_small`, the pool's refusal, and those of a public payment; or no signed state shows
+/// the pool.
+pub fn shield(
+    node: &Node,
+    named: &NetworkPool,
+    seeds: &Seeds,
+    deposit: &Deposit,
+) -> Result<Report, Failure> {
+    // Otherwise two commands could choose two memos for one idempotency key, or one memo for two
+    // deposits.
+    let lock =
+        node.retry(|| Journal::try_lock(&crate::node::journals_dir(node.network()), seeds))?;
     // Only for a new deposit, or an unreadable private journal would make an open one look failed.
     let public = node.network.journal(smt_wallet::address_of(&seeds.public));
     if let Some(key) = &deposit.idempotency_key
@@ -42,26 +52,40 @@ pub fn shield(node: &Node, named: &NetworkPool, seeds: &Seeds, deposit: &Deposit
     {
         lock.check_unused(key)?;
     }
-    let pool = node.retry(|| named.head(node)).and_then(|_| named.priced(node)).map_err(before_payment)?;
+    let pool =
+        node.retry(|| named.head(node)).and_then(|_| named.priced(node)).map_err(before_payment)?;
     let key = SecretKey::from_seed(*seeds.public.as_bytes());
     let request = deposit.request(node, &pool, seeds)?;
     // A payment that is continued pays the fee that its memo names.
     let named_in_memo = smt_pool::Deposit::from_memo(&String::from_utf8_lossy(&request.memo));
-    let pool = Pool { doublings: named_in_memo.map_or(pool.doublings, |memo| memo.doublings), ..pool };
+    let pool =
+        Pool { doublings: named_in_memo.map_or(pool.doublings, |memo| memo.doublings), ..pool };
     report::announce_fees(&pool);
-    let note = request.amount.checked_sub(pool.storage_fee()).filter(|_| request.amount >= pool.least_deposit());
+    let note = request
+        .amount
+        .checked_sub(pool.storage_fee())
+        .filter(|_| request.amount >= pool.least_deposit());
     let note = note.ok_or_else(|| {
-        let text = format!("this pool takes deposits of at least {}, not {}", pool.least_deposit(), request.amount);
+        let text = format!(
+            "this pool takes deposits of at least {}, not {}",
+            pool.least_deposit(),
+            request.amount
+        );
         Failure::text(Exit::Failed, "deposit_too_small", text)
     })?;
 
     let sender = Sender::new(&node.remote, &node.network, key.public().address());
-    let shown =
-        |seq| Box::new(Shown { payments: ReportedPayments(sender.journal.clone(), vec![seq]), _lock: lock }) as _;
+    let shown = |seq| {
+        Box::new(Shown {
+            payments: ReportedPayments(sender.journal.clone(), vec![seq]),
+            _lock: lock,
+        }) as _
+    };
     match sender.send(&key, &request, Patience::new(Progress::Credited, node.timeout)) {
-        Ok(sent) => {
-            Ok(Report { reported: Some(shown(sent.entry.seq())), ..report::shielded(node, &pool, &sent, note) })
-        }
+        Ok(sent) => Ok(Report {
+            reported: Some(shown(sent.entry.seq())),
+            ..report::shielded(node, &pool, &sent, note)
+        }),
         Err(error) => {
             let (reported, mut failure) = (error.settled().map(shown), error.into_failure());
             failure.reported = reported;
@@ -73,22 +97,42 @@ pub fn shield(node: &Node, named: &NetworkPool, seeds: &Seeds, deposit: &Deposit
 impl Deposit {
     /// Memos are random, so a request that continues a payment takes that payment's memo.
     fn request(&self, node: &Node, pool: &Pool, seeds: &Seeds) -> Result<Request, Failure> {
-        let (payer, key) = (smt_wallet::address_of(&seeds.public), SpendingKey::from_seed(seeds.private.as_bytes()));
-        let earlier = self.earlier(node, payer, &pool.address).map_err(IntoFailure::into_failure)?;
+        let (payer, key) = (
+            smt_wallet::address_of(&seeds.public),
+            SpendingKey::from_seed(seeds.private.as_bytes()),
+        );
+        let earlier =
+            self.earlier(node, payer, &pool.address).map_err(IntoFailure::into_failure)?;
         let earlier = earlier.map(|entry| entry.signed.payment);
         let amount = match self.amount.or(earlier.as_ref().map(|payment| payment.amount)) {
             Some(amount) => amount,
-            None => Amount(node.remote.account(&node.network.show(&payer))?.balance.0.saturating_sub(pool.fee.0)),
+            None => Amount(
+                node.remote
+                    .account(&node.network.show(&payer))?
+                    .balance
+                    .0
+                    .saturating_sub(pool.fee.0),
+            ),
         };
         let memo = match earlier {
             Some(payment) => payment.memo.to_vec(),
             None => key.viewing_key().deposit_memo(&payer, &random()?, pool.doublings).into_bytes(),
         };
-        let (idempotency_key, idempotency_period) = (self.idempotency_key.clone(), self.idempotency_period);
-        Ok(Request { idempotency_key, idempotency_period, ..Request::new(pool.address, amount, memo) })
+        let (idempotency_key, idempotency_period) =
+            (self.idempotency_key.clone(), self.idempotency_period);
+        Ok(Request {
+            idempotency_key,
+            idempotency_period,
+            ..Request::new(pool.address, amount, memo)
+        })
     }
 
-    fn earlier(&self, node: &Node, payer: Address, pool: &Address) -> Result<Option<Entry>, JournalError> {
+    fn earlier(
+        &self,
+        node: &Node,
+        payer: Address,
+        pool: &Address,
+    ) -> Result<Option<Entry>, JournalError> {
         let journal = node.network.journal(payer);
         let is_equal = |Entry { signed, key }: &Entry| {
             key.is_none()

@@ -25,7 +25,8 @@ pub(crate) struct Cut {
 }
 
 impl Cut {
-    /// Fetches the headers, and compares them with those of `held`. A header that is `rest` later than the proven one counts as a change.
+    /// Fetches the headers, and compares them with those of `held`. A header that is `rest` later
+    /// than the proven one counts as a change.
     pub(crate) fn fetch(
         source: &dyn Source,
         triangle: ShardAddress,
@@ -36,7 +37,8 @@ impl Cut {
         let genesis = source.genesis(triangle)?;
         let shards: Vec<ShardAddress> = genesis.iter().map(|first| first.shard).collect();
         let pairs = genesis.iter().zip(source.cut(&shards, round)?);
-        let headers = pairs.map(|(first, new)| new.filter(|new| conserves(first, &new.header))).collect();
+        let headers =
+            pairs.map(|(first, new)| new.filter(|new| conserves(first, &new.header))).collect();
         let mut cut = Cut { triangle, round, genesis, headers, unchanged: None };
         if let Some(held) = held
             && !cut.has_changed(source, held, rest)?
@@ -46,16 +48,19 @@ impl Cut {
         Ok(cut)
     }
 
-    /// Whether a proof can stand for this cut. Of the proofs with older headers, only the one that was compared can. So a stranger who
-    /// keeps replacing that proof makes the worker prove the cut itself, which nothing replaces.
+    /// Whether a proof can stand for this cut. Of the proofs with older headers, only the one that
+    /// was compared can. So a stranger who keeps replacing that proof makes the worker prove the
+    /// cut itself, which nothing replaces.
     pub(crate) fn is_covered_by(&self, proof: &RoundProof) -> bool {
         proof.proof.claim.balanced
-            && (self.unchanged == Some(proof.root()) || self.after(proof.headers()).next().is_none())
+            && (self.unchanged == Some(proof.root())
+                || self.after(proof.headers()).next().is_none())
     }
 
     /// The next `Step` from `previous`, or from genesis, towards this cut.
     ///
-    /// Only a closing header names the next committee, so no `Step` can skip it. Such headers are proven first, without the sums.
+    /// Only a closing header names the next committee, so no `Step` can skip it. Such headers are
+    /// proven first, without the sums.
     pub(crate) fn job(
         &self,
         source: &dyn Source,
@@ -78,8 +83,13 @@ impl Cut {
         }
         let (triangle, balanced) = (self.triangle, closings.is_empty());
         let previous = previous.map(|previous| previous.proof.clone());
-        let step =
-            Step { triangle, previous, old: old.to_vec(), updates: if balanced { newest } else { closings }, balanced };
+        let step = Step {
+            triangle,
+            previous,
+            old: old.to_vec(),
+            updates: if balanced { newest } else { closings },
+            balanced,
+        };
         let claim = root_over(&self.genesis)
             .ok_or(ClaimError::Shards)
             .and_then(|origin| Claim::of_headers(tiling, origin, &step.headers(), balanced))
@@ -92,17 +102,25 @@ impl Cut {
         &'a self,
         old: &'a [SnapshotHeader],
     ) -> impl Iterator<Item = (&'a SnapshotHeader, &'a CertifiedHeader)> {
-        let pairs = old.iter().zip(&self.headers).filter_map(|(old, new)| Some((old, new.as_ref()?)));
+        let pairs =
+            old.iter().zip(&self.headers).filter_map(|(old, new)| Some((old, new.as_ref()?)));
         pairs.filter(|(old, new)| new.header.epoch > old.epoch)
     }
 
-    fn has_changed(&self, source: &dyn Source, held: &RoundProof, rest: Duration) -> Result<bool, WorkError> {
+    fn has_changed(
+        &self,
+        source: &dyn Source,
+        held: &RoundProof,
+        rest: Duration,
+    ) -> Result<bool, WorkError> {
         for (old, CertifiedHeader { header: new, .. }) in self.after(held.headers()) {
-            let is_due = Duration::from_micros(new.dense.time_us.saturating_sub(old.dense.time_us)) >= rest;
+            let is_due =
+                Duration::from_micros(new.dense.time_us.saturating_sub(old.dense.time_us)) >= rest;
             if is_due || (old.committee, old.rules) != (new.next, new.rules) {
                 return Ok(true);
             }
-            // Replicas that have forgotten the proven state cannot serve paths into it, so they need a new proof too.
+            // Replicas that have forgotten the proven state cannot serve paths into it, so they
+            // need a new proof too.
             let before = content(source, old)?;
             if before.is_none() || before != content(source, new)? {
                 return Ok(true);
@@ -114,14 +132,18 @@ impl Cut {
 
 /// A header's state without its history, which also grows in empty epochs.
 fn content(source: &dyn Source, header: &SnapshotHeader) -> Result<Option<StateParts>, WorkError> {
-    let parts = source.parts(header.shard, header.epoch)?.filter(|parts| parts.digest() == header.state);
+    let parts =
+        source.parts(header.shard, header.epoch)?.filter(|parts| parts.digest() == header.state);
     Ok(parts.map(|parts| StateParts { history: Digest::ZERO, ..parts }))
 }
 
-/// Whether a shard has the money of its genesis, plus what it has received, less what it has sent. No node accepts a proof otherwise.
+/// Whether a shard has the money of its genesis, plus what it has received, less what it has sent.
+/// No node accepts a proof otherwise.
 fn conserves(genesis: &SnapshotHeader, header: &SnapshotHeader) -> bool {
     let flows = || header.levels.levels.iter().flatten();
-    let accounted = flows().try_fold(u128::from(header.supply.0), |sum, flow| sum.checked_add(flow.sent));
-    let acquired = flows().try_fold(u128::from(genesis.supply.0), |sum, flow| sum.checked_add(flow.received));
+    let accounted =
+        flows().try_fold(u128::from(header.supply.0), |sum, flow| sum.checked_add(flow.sent));
+    let acquired =
+        flows().try_fold(u128::from(genesis.supply.0), |sum, flow| sum.checked_add(flow.received));
     accounted.is_some() && accounted == acquired
 }

@@ -1,4 +1,5 @@
-//! The proofs that a node keeps: for each triangle that contains its shard, one for each recent proof round.
+//! The proofs that a node keeps: for each triangle that contains its shard, one for each recent
+//! proof round.
 //!
 //! Anybody can make valid proofs, so validity is not enough. A proof is kept if
 //!
@@ -7,7 +8,8 @@
 //! - a `Step` has no header from after its round, except of shards whose time is ahead;
 //! - a `Join` leads down to the node's own `Step` of its round.
 //!
-//! The caller verifies proofs, compares headers with its store, and asks a `Join`'s other two parts whether they have these proofs.
+//! The caller verifies proofs, compares headers with its store, and asks a `Join`'s other two parts
+//! whether they have these proofs.
 
 use crate::round_proof::RoundProof;
 use crate::rounds::Rounds;
@@ -18,7 +20,8 @@ use smt_types::{ShardAddress, SnapshotHeader};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Most rounds of which a triangle's proof is kept. A global proof may be that many proof rounds late.
+/// Most rounds of which a triangle's proof is kept. A global proof may be that many proof rounds
+/// late.
 pub const ROUNDS_MAX: usize = 64;
 
 /// Why a valid proof is not kept.
@@ -81,7 +84,8 @@ struct Triangle {
 }
 
 impl Held {
-    /// A node of `shard` without proofs. `genesis`: the first headers of all shards, and `tree` is over them. `None` if some are missing.
+    /// A node of `shard` without proofs. `genesis`: the first headers of all shards, and `tree` is
+    /// over them. `None` if some are missing.
     #[must_use]
     pub fn new(
         shard: ShardAddress,
@@ -94,7 +98,10 @@ impl Held {
             let triangle = shard.prefix(level)?;
             let headers = genesis.get(tiling.indices(triangle))?;
             let supply = headers.iter().map(|header| u128::from(header.supply.0)).sum();
-            Some((triangle, Triangle { origin: tree.root(triangle)?, supply, proofs: BTreeMap::new() }))
+            Some((
+                triangle,
+                Triangle { origin: tree.root(triangle)?, supply, proofs: BTreeMap::new() },
+            ))
         };
         let triangles = (0..=tiling.step_level()).map(at_level).collect::<Option<_>>()?;
         Some(Held { shard, tiling, rounds, triangles, top: None })
@@ -140,7 +147,9 @@ impl Held {
     /// Whether it is worth fetching the proof with `root` that another node has for a round.
     #[must_use]
     pub fn lacks(&self, triangle: ShardAddress, round: u64, root: &Field) -> bool {
-        let is_it = |held: &RoundProof| held.root() == *root && (held.round == round || triangle == ShardAddress::ROOT);
+        let is_it = |held: &RoundProof| {
+            held.root() == *root && (held.round == round || triangle == ShardAddress::ROOT)
+        };
         round >= self.first_round() && !self.all(triangle).any(is_it)
     }
 
@@ -161,9 +170,13 @@ impl Held {
             self.check_round(offered, now_us)?;
         }
         let round = self.round_of(offered);
-        let is_kept =
-            |old: &RoundProof| triangle != ShardAddress::ROOT && old.root() == claim.root && old.round < round;
-        if self.up_to(triangle, round).is_some_and(|old| !offered.is_newer_than(old) && !is_kept(old)) {
+        let is_kept = |old: &RoundProof| {
+            triangle != ShardAddress::ROOT && old.root() == claim.root && old.round < round
+        };
+        if self
+            .up_to(triangle, round)
+            .is_some_and(|old| !offered.is_newer_than(old) && !is_kept(old))
+        {
             return Ok(false);
         }
         self.below(offered).map(|_| true)
@@ -181,20 +194,30 @@ impl Held {
         if triangle == ShardAddress::ROOT {
             let top = Top::new(self.shard, offered.in_round(round), self.below(offered)?);
             self.top = Some(Arc::new(top.ok_or(Refusal::Path(triangle))?));
-            self.triangles.values_mut().for_each(|triangle| triangle.proofs.retain(|held, _| *held >= round));
+            self.triangles
+                .values_mut()
+                .for_each(|triangle| triangle.proofs.retain(|held, _| *held >= round));
         }
-        // A proof that still stands has also stood in the rounds between, in which other workers may be waiting for it.
-        let since =
-            self.up_to(triangle, round).filter(|old| old.root() == offered.root()).map_or(round, |old| old.round);
-        let rounds = self.rounds.back_from(round).take_while(|earlier| *earlier >= since).take(ROUNDS_MAX);
+        // A proof that still stands has also stood in the rounds between, in which other workers
+        // may be waiting for it.
+        let since = self
+            .up_to(triangle, round)
+            .filter(|old| old.root() == offered.root())
+            .map_or(round, |old| old.round);
+        let rounds =
+            self.rounds.back_from(round).take_while(|earlier| *earlier >= since).take(ROUNDS_MAX);
         let first_round = self.first_round();
-        let proofs = &mut self.triangles.get_mut(&triangle).ok_or(Refusal::Elsewhere(triangle))?.proofs;
+        let proofs =
+            &mut self.triangles.get_mut(&triangle).ok_or(Refusal::Elsewhere(triangle))?.proofs;
         proofs.extend(rounds.map(|round| (round, offered.in_round(round))));
         // Anybody can submit an old proof for a later round while this one is being made.
-        for (later, held) in proofs.range_mut(round..).filter(|(_, held)| offered.is_newer_than(held)) {
+        for (later, held) in
+            proofs.range_mut(round..).filter(|(_, held)| offered.is_newer_than(held))
+        {
             *held = offered.in_round(*later);
         }
-        // The round of the global proof stays, because other nodes accept that proof only with those below it.
+        // The round of the global proof stays, because other nodes accept that proof only with
+        // those below it.
         while proofs.len() > ROUNDS_MAX
             && let Some(oldest) = proofs.keys().copied().find(|held| *held != first_round)
         {
@@ -203,7 +226,8 @@ impl Held {
         Ok(proofs.contains_key(&round))
     }
 
-    /// The round for which a proof would be kept. One that comes after the global proof of a later round counts for that round.
+    /// The round for which a proof would be kept. One that comes after the global proof of a later
+    /// round counts for that round.
     #[must_use]
     pub fn round_of(&self, offered: &RoundProof) -> u64 {
         if self.tiling.has_joins() { offered.round.max(self.first_round()) } else { 0 }
@@ -237,9 +261,18 @@ impl Held {
     /// The proofs between `offered` and the own shard, from the `Step` upwards.
     fn below(&self, offered: &RoundProof) -> Result<Vec<RoundProof>, Refusal> {
         let (round, mut path) = (self.round_of(offered), Vec::new());
-        for triangle in self.triangles().into_iter().rev().filter(|lower| lower.level() > offered.triangle().level()) {
+        for triangle in self
+            .triangles()
+            .into_iter()
+            .rev()
+            .filter(|lower| lower.level() > offered.triangle().level())
+        {
             let above = path.last().unwrap_or(offered);
-            let held = self.triangle(triangle)?.proofs.get(&round).filter(|held| above.has_part(&held.proof.claim));
+            let held = self
+                .triangle(triangle)?
+                .proofs
+                .get(&round)
+                .filter(|held| above.has_part(&held.proof.claim));
             path.push(held.ok_or(Refusal::Path(triangle))?.clone());
         }
         path.reverse();
@@ -251,7 +284,8 @@ impl Top {
     fn new(shard: ShardAddress, global: RoundProof, lower: Vec<RoundProof>) -> Option<Top> {
         let mut upwards = lower.iter().chain([&global]);
         let step = upwards.next()?;
-        let (index, header) = (0..).zip(step.headers()).find(|(_, header)| header.shard == shard)?;
+        let (index, header) =
+            (0..).zip(step.headers()).find(|(_, header)| header.shard == shard)?;
         let within = ShardAddress::new(shard.level().checked_sub(step.triangle().level())?, index)?;
         let leaves: Vec<Field> = step.headers().iter().map(SnapshotHeader::poseidon).collect();
         let mut siblings = GlobalPath::of(&leaves, within)?.siblings.into_inner();

@@ -1,4 +1,5 @@
-//! The tree of proofs in a running network, without clocks, sockets or disks. `docs/internals/proof-workers.md` gives the reasons.
+//! The tree of proofs in a running network, without clocks, sockets or disks.
+//! `docs/internals/proof-workers.md` gives the reasons.
 //!
 //! | item | decides |
 //! | --- | --- |
@@ -8,7 +9,10 @@
 //! | [`Worker`] | which proof is made next, from what a [`Source`] shows of the network |
 //! | `cut` | whether a triangle of shards has changed, and the `Step`s that lead to its headers |
 //! | `turns` | whose job a proof is, and when others take over |
-#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
+#![cfg_attr(
+    test,
+    allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")
+)]
 
 mod cut;
 mod held;

@@ -5,7 +5,8 @@ use smt_types::crypto::Field;
 use smt_types::{ShardAddress, SnapshotHeader};
 use std::sync::Arc;
 
-/// The proof that stands for a triangle in a proof round. A triangle that does not change has the same proof in many rounds.
+/// The proof that stands for a triangle in a proof round. A triangle that does not change has the
+/// same proof in many rounds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoundProof {
     /// The round. The proof does not bind it.
@@ -64,22 +65,29 @@ impl RoundProof {
 
     /// Whether it should replace `old`, a proof of the same triangle.
     ///
-    /// Something must advance, and no header or part may go back. Below the root, the round limits the headers, so the proof of its
-    /// whole cut replaces every other. A `Step` of the whole network has no such limit, and anybody could keep it ahead in one shard. There
-    /// the oldest header decides, or else the second oldest, and so on.
+    /// Something must advance, and no header or part may go back. Below the root, the round limits
+    /// the headers, so the proof of its whole cut replaces every other. A `Step` of the whole
+    /// network has no such limit, and anybody could keep it ahead in one shard. There the oldest
+    /// header decides, or else the second oldest, and so on.
     pub(crate) fn is_newer_than(&self, old: &RoundProof) -> bool {
         let mut headers = self.headers().iter().zip(old.headers());
         if self.triangle() == ShardAddress::ROOT && self.parts().is_empty() {
-            return self.age() > old.age() && headers.all(|(new, old)| new.epoch != old.epoch || new == old);
+            return self.age() > old.age()
+                && headers.all(|(new, old)| new.epoch != old.epoch || new == old);
         }
         self.proof.claim.epochs > old.proof.claim.epochs
             && headers.all(|(new, old)| new.epoch > old.epoch || new == old)
-            && self.parts().iter().zip(old.parts()).all(|(new, old)| new.claim.epochs >= old.claim.epochs)
+            && self
+                .parts()
+                .iter()
+                .zip(old.parts())
+                .all(|(new, old)| new.claim.epochs >= old.claim.epochs)
     }
 
     /// The times of its headers, oldest first, and the sum of their epochs.
     fn age(&self) -> (Vec<u64>, u128) {
-        let mut times: Vec<u64> = self.headers().iter().map(|header| header.dense.time_us).collect();
+        let mut times: Vec<u64> =
+            self.headers().iter().map(|header| header.dense.time_us).collect();
         times.sort_unstable();
         (times, self.proof.claim.epochs)
     }

@@ -7,8 +7,9 @@ const PERIOD_US: u64 = 60_000_000;
 
 /// Which rounds of the global cut are proof rounds.
 ///
-/// Only proofs of one cut can be joined, so workers that never talk to each other must choose the same round. A network that one `Step`
-/// covers needs no such agreement, and each of its rounds is a proof round.
+/// Only proofs of one cut can be joined, so workers that never talk to each other must choose the
+/// same round. A network that one `Step` covers needs no such agreement, and each of its rounds is
+/// a proof round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rounds {
     round_us: u64,
@@ -19,7 +20,10 @@ impl Rounds {
     /// For a network whose rounds last `round_us` microseconds.
     #[must_use]
     pub fn new(tiling: Tiling, round_us: u64) -> Rounds {
-        Rounds { round_us, period: if tiling.has_joins() { PERIOD_US.div_ceil(round_us.max(1)) } else { 1 } }
+        Rounds {
+            round_us,
+            period: if tiling.has_joins() { PERIOD_US.div_ceil(round_us.max(1)) } else { 1 },
+        }
     }
 
     /// The last proof round up to `round`.

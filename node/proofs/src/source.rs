@@ -24,23 +24,30 @@ pub enum WorkError {
     Sums(ShardAddress, ClaimError),
 }
 
-/// A network as a worker sees it. It need not be trusted: false headers make a false statement, which has no proof.
+/// A network as a worker sees it. It need not be trusted: false headers make a false statement,
+/// which has no proof.
 #[allow(clippy::missing_errors_doc, reason = "each method fails if the node does not answer")]
 pub trait Source {
     /// The newest proof round whose cut is complete.
     fn round(&self) -> Result<u64, WorkError>;
 
-    /// What [`crate::Held::get`] returns at a node of the triangle. [`WorkError::Silent`] if none of them answers.
+    /// What [`crate::Held::get`] returns at a node of the triangle. [`WorkError::Silent`] if none
+    /// of them answers.
     fn proof(&self, triangle: ShardAddress, round: u64) -> Result<Option<RoundProof>, WorkError>;
 
     /// The headers of a `Step`'s triangle at genesis.
     fn genesis(&self, triangle: ShardAddress) -> Result<Vec<SnapshotHeader>, WorkError>;
 
     /// A shard's header in the cut of a round; `None` if the shard is silent and nobody has it.
-    fn header(&self, shard: ShardAddress, round: u64) -> Result<Option<CertifiedHeader>, WorkError>;
+    fn header(&self, shard: ShardAddress, round: u64)
+    -> Result<Option<CertifiedHeader>, WorkError>;
 
     /// The same for several shards, in order.
-    fn cut(&self, shards: &[ShardAddress], round: u64) -> Result<Vec<Option<CertifiedHeader>>, WorkError> {
+    fn cut(
+        &self,
+        shards: &[ShardAddress],
+        round: u64,
+    ) -> Result<Vec<Option<CertifiedHeader>>, WorkError> {
         shards.iter().map(|shard| self.header(*shard, round)).collect()
     }
 

@@ -1,26 +1,31 @@
 //! Whose job a proof is, and how many turns another worker waits before it takes over.
 //!
-//! The `Join` of triangle T belongs to the worker of T·1·0…0, so a worker of one `Step` has at most one `Join`. The next worker takes over
-//! after one turn, the two after it after two turns, the next four after three, and so on.
+//! The `Join` of triangle T belongs to the worker of T·1·0…0, so a worker of one `Step` has at most
+//! one `Join`. The next worker takes over after one turn, the two after it after two turns, the
+//! next four after three, and so on.
 
 use smt_types::ShardAddress;
 use smt_types::claim::Tiling;
 
-/// Turns that each level inside a missing triangle gets, so that its own workers take over before those outside.
+/// Turns that each level inside a missing triangle gets, so that its own workers take over before
+/// those outside.
 const TURNS_PER_LEVEL: u32 = 3;
 
-/// Turns until the worker of `home` makes the `Join` of `triangle`, which contains `home`; 0 if that is its own job.
+/// Turns until the worker of `home` makes the `Join` of `triangle`, which contains `home`; 0 if
+/// that is its own job.
 pub(crate) fn before_joining(home: ShardAddress, triangle: ShardAddress) -> u32 {
     let workers = workers_in(triangle, home);
     wave(home, workers / 3, workers)
 }
 
-/// Turns until the worker of `home` proves `part`, a sibling of a triangle that contains `home`. At least 1.
+/// Turns until the worker of `home` proves `part`, a sibling of a triangle that contains `home`. At
+/// least 1.
 pub(crate) fn before_taking_over(tiling: Tiling, home: ShardAddress, part: ShardAddress) -> u32 {
     let inside = workers_in(part, home);
     let last = (part.index() % 3).saturating_add(1).saturating_mul(inside).saturating_sub(1);
     let levels = u32::from(tiling.step_level().saturating_sub(part.level()));
-    wave(home, last, inside.saturating_mul(3)).saturating_add(levels.saturating_mul(TURNS_PER_LEVEL))
+    wave(home, last, inside.saturating_mul(3))
+        .saturating_add(levels.saturating_mul(TURNS_PER_LEVEL))
 }
 
 /// How many triangles of the size of `home` make up `triangle`.
@@ -43,7 +48,8 @@ mod tests {
         let mut joined = Vec::new();
         for home in ShardAddress::all(6) {
             let above = (0..6).filter_map(|level| home.prefix(level));
-            let own: Vec<_> = above.filter(|triangle| before_joining(home, *triangle) == 0).collect();
+            let own: Vec<_> =
+                above.filter(|triangle| before_joining(home, *triangle) == 0).collect();
             assert!(own.len() <= 1, "{home}: {own:?}");
             joined.extend(own);
         }
@@ -54,8 +60,13 @@ mod tests {
     #[test]
     fn the_next_worker_takes_over_first() {
         let tiling = Tiling::new(5, 3).unwrap();
-        let turns = |home: &str, part: &str| before_taking_over(tiling, home.parse().unwrap(), part.parse().unwrap());
+        let turns = |home: &str, part: &str| {
+            before_taking_over(tiling, home.parse().unwrap(), part.parse().unwrap())
+        };
         assert_eq!(["1.0", "1.1"].map(|home| turns(home, "1.2")), [1, 2]);
-        assert_eq!(["2.0", "2.1", "2.2", "0.0", "0.2"].map(|home| turns(home, "1")), [4, 5, 5, 6, 6]);
+        assert_eq!(
+            ["2.0", "2.1", "2.2", "0.0", "0.2"].map(|home| turns(home, "1")),
+            [4, 5, 5, 6, 6]
+        );
     }
 }

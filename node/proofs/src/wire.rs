@@ -1,4 +1,5 @@
-//! A proof in JSON. Its claim is not sent: each reader computes it, so it cannot differ from the headers or parts.
+//! A proof in JSON. Its claim is not sent: each reader computes it, so it cannot differ from the
+//! headers or parts.
 
 use crate::round_proof::{Below, RoundProof};
 use smt_api::schema;
@@ -22,10 +23,14 @@ pub enum Malformed {
     #[error("{0} has an item that cannot be read: {1}")]
     Item(&'static str, String),
     /// A `Step` comes with something else.
-    #[error("the proof of triangle {0} needs one header for each of its shards, in order, and no parts")]
+    #[error(
+        "the proof of triangle {0} needs one header for each of its shards, in order, and no parts"
+    )]
     Headers(ShardAddress),
     /// A `Join` comes with something else.
-    #[error("the proof of triangle {0} needs the proofs of its three parts, in order, and no headers")]
+    #[error(
+        "the proof of triangle {0} needs the proofs of its three parts, in order, and no headers"
+    )]
     Parts(ShardAddress),
     /// It is of another network or triangle.
     #[error("the proof does not start from the genesis of its triangle")]
@@ -36,8 +41,9 @@ pub enum Malformed {
 }
 
 impl RoundProof {
-    /// Reads a proof of `triangle`, without verifying it. `origin` is the triangle's root at genesis. A `Step` needs it; a `Join` names its own,
-    /// which must be the same if the reader knows it.
+    /// Reads a proof of `triangle`, without verifying it. `origin` is the triangle's root at
+    /// genesis. A `Step` needs it; a `Join` names its own, which must be the same if the reader
+    /// knows it.
     ///
     /// # Errors
     /// [`Malformed`].
@@ -47,10 +53,17 @@ impl RoundProof {
         triangle: ShardAddress,
         origin: Option<Field>,
     ) -> Result<RoundProof, Malformed> {
-        let proof = wire.proof.0.as_slice().try_into().map_err(|_| Malformed::Length(wire.proof.0.len()))?;
+        let proof = wire
+            .proof
+            .0
+            .as_slice()
+            .try_into()
+            .map_err(|_| Malformed::Length(wire.proof.0.len()))?;
         let (claim, below) = if tiling.is_step(triangle) {
             let headers: Vec<SnapshotHeader> = decode("headers", &wire.headers)?;
-            if !wire.parts.is_empty() || !tiling.shards(triangle).eq(headers.iter().map(|header| header.shard)) {
+            if !wire.parts.is_empty()
+                || !tiling.shards(triangle).eq(headers.iter().map(|header| header.shard))
+            {
                 return Err(Malformed::Headers(triangle));
             }
             (
@@ -60,7 +73,8 @@ impl RoundProof {
         } else {
             let parts: [TriangleProof; 3] =
                 decode("parts", &wire.parts)?.try_into().map_err(|_| Malformed::Parts(triangle))?;
-            let are_children = (0..3).zip(&parts).all(|(trit, part)| triangle.child(trit) == Some(part.triangle));
+            let are_children =
+                (0..3).zip(&parts).all(|(trit, part)| triangle.child(trit) == Some(part.triangle));
             if !wire.headers.is_empty() || !are_children {
                 return Err(Malformed::Parts(triangle));
             }
@@ -69,7 +83,11 @@ impl RoundProof {
         if origin.is_some_and(|origin| origin != claim.origin) {
             return Err(Malformed::Origin);
         }
-        Ok(RoundProof { round: wire.round.0, proof: TriangleProof { triangle, claim, proof }, below })
+        Ok(RoundProof {
+            round: wire.round.0,
+            proof: TriangleProof { triangle, claim, proof },
+            below,
+        })
     }
 
     /// As it is sent and stored.

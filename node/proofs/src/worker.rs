@@ -1,8 +1,9 @@
 //! Decides what a worker does next.
 //!
-//! A worker takes the newest proof round and stays with it until the round has a global proof. It proves its own triangle, and then climbs
-//! towards the root: at each level it waits for the two siblings and for their `Join`, and makes whatever is overdue itself. So one
-//! surviving worker finishes the round, however slow it is. All that it remembers can be fetched or made again.
+//! A worker takes the newest proof round and stays with it until the round has a global proof. It
+//! proves its own triangle, and then climbs towards the root: at each level it waits for the two
+//! siblings and for their `Join`, and makes whatever is overdue itself. So one surviving worker
+//! finishes the round, however slow it is. All that it remembers can be fetched or made again.
 
 use crate::cut::Cut;
 use crate::job::{Circuit, Job};
@@ -15,7 +16,8 @@ use smt_zk::Join;
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::time::Duration;
 
-/// How often a worker follows others to a later round before it insists on its own. A stranger could lead it on for ever.
+/// How often a worker follows others to a later round before it insists on its own. A stranger
+/// could lead it on for ever.
 const MOVES_MAX: u8 = 2;
 
 /// What a worker is told.
@@ -25,7 +27,8 @@ pub struct Settings {
     pub tiling: Tiling,
     /// It makes all proofs inside this triangle, which is that of a `Step` or a larger one.
     pub home: ShardAddress,
-    /// The shortest turn of waiting for another worker. A turn also lasts at least twice as long as this worker's last proof took.
+    /// The shortest turn of waiting for another worker. A turn also lasts at least twice as long as
+    /// this worker's last proof took.
     pub patience: Duration,
     /// After this time a triangle is proven again although nothing in it has changed.
     pub rest: Duration,
@@ -63,7 +66,8 @@ struct Round {
     cuts: BTreeMap<ShardAddress, Cut>,
     /// Its own last proof of each triangle.
     made: BTreeMap<ShardAddress, RoundProof>,
-    /// Since when it has waited for the proof of a triangle. A search may take long, so the time of the next one counts.
+    /// Since when it has waited for the proof of a triangle. A search may take long, so the time of
+    /// the next one counts.
     waiting: BTreeMap<ShardAddress, Option<Duration>>,
     /// Since when it has only failed, or submitted without success.
     stuck: Option<Duration>,
@@ -94,8 +98,11 @@ impl Worker {
     /// [`WorkError`]. Try again after a pause.
     pub fn next(&mut self, source: &dyn Source, now: Duration) -> Result<Action, WorkError> {
         let turn = self.settings.patience.max(self.took.saturating_mul(2));
-        let limit = turn.saturating_mul(u32::from(self.settings.tiling.step_level()).saturating_add(1));
-        if !self.round.is_open || self.round.stuck.is_some_and(|since| now.saturating_sub(since) > limit) {
+        let limit =
+            turn.saturating_mul(u32::from(self.settings.tiling.step_level()).saturating_add(1));
+        if !self.round.is_open
+            || self.round.stuck.is_some_and(|since| now.saturating_sub(since) > limit)
+        {
             let newest = source.round()?;
             if newest < self.round.number {
                 // The node's clock was set back, so this worker's round may be hours away.
@@ -106,7 +113,8 @@ impl Worker {
         if !self.round.is_open {
             return Ok(Action::Rest);
         }
-        let mut search = Search { settings: self.settings, round: &mut self.round, source, now, turn };
+        let mut search =
+            Search { settings: self.settings, round: &mut self.round, source, now, turn };
         let found = search.proof(ShardAddress::ROOT, 0);
         let is_stuck = matches!(found, Err(Stop::Fail(_) | Stop::Do(Action::Submit(_))));
         self.round.stuck = is_stuck.then(|| self.round.stuck.unwrap_or(now));
@@ -153,7 +161,8 @@ impl Worker {
         }
     }
 
-    /// No proof binds its round, so any replica can claim a later one. Only the endpoint's own global proof shows that this round is over.
+    /// No proof binds its round, so any replica can claim a later one. Only the endpoint's own
+    /// global proof shows that this round is over.
     fn catch_up(&mut self, source: &dyn Source) -> Result<(), WorkError> {
         let Round { number, moves, .. } = self.round;
         if source.proof(ShardAddress::ROOT, number)?.is_some_and(|global| global.round > number) {
@@ -164,12 +173,16 @@ impl Worker {
         Ok(())
     }
 
-    /// Workers that start at different times choose different rounds. One that has to wait follows the neighbour that is furthest ahead.
+    /// Workers that start at different times choose different rounds. One that has to wait follows
+    /// the neighbour that is furthest ahead.
     fn follow(&mut self, source: &dyn Source, awaited: ShardAddress) -> Result<(), WorkError> {
         let neighbours = awaited.siblings().into_iter().flatten().chain([awaited]);
         // Only a new proof counts, because submitting an old one again costs a stranger nothing.
         let rounds = neighbours.filter_map(|triangle| {
-            let newest = source.proof(triangle, u64::MAX).ok()?.filter(|newest| newest.round > self.round.number)?;
+            let newest = source
+                .proof(triangle, u64::MAX)
+                .ok()?
+                .filter(|newest| newest.round > self.round.number)?;
             let ours = source.proof(triangle, self.round.number).ok()??;
             (ours.round > self.round.number || ours.root() != newest.root()).then_some(newest.round)
         });
@@ -192,26 +205,35 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// A triangle's proof in this round. If it is missing, this worker makes it after so many `turns`.
+    /// A triangle's proof in this round. If it is missing, this worker makes it after so many
+    /// `turns`.
     fn proof(&mut self, triangle: ShardAddress, turns: u32) -> Result<TriangleProof, Stop> {
         let Settings { tiling, home, .. } = self.settings;
         if tiling.is_step(triangle) {
             return self.step(triangle, turns);
         }
-        // Of another worker's triangle it reads only the top, so its load grows with the height alone.
+        // Of another worker's triangle it reads only the top, so its load grows with the height
+        // alone.
         if turns > 0 {
-            if let Some(held) = self.held(triangle)?.filter(|held| held.round == self.round.number) {
+            if let Some(held) = self.held(triangle)?.filter(|held| held.round == self.round.number)
+            {
                 return Ok(held.proof);
             }
             self.wait(triangle, turns)?;
         }
-        let is_above = triangle.level() < home.level() && home.prefix(triangle.level()) == Some(triangle);
+        let is_above =
+            triangle.level() < home.level() && home.prefix(triangle.level()) == Some(triangle);
         let parts = self.parts(triangle, is_above)?;
         self.join(triangle, parts, if is_above { turns::before_joining(home, triangle) } else { 0 })
     }
 
-    /// The proofs of a triangle's three parts. `is_above`: whether the worker's own triangle is in one of them, which then comes first.
-    fn parts(&mut self, triangle: ShardAddress, is_above: bool) -> Result<[TriangleProof; 3], Stop> {
+    /// The proofs of a triangle's three parts. `is_above`: whether the worker's own triangle is in
+    /// one of them, which then comes first.
+    fn parts(
+        &mut self,
+        triangle: ShardAddress,
+        is_above: bool,
+    ) -> Result<[TriangleProof; 3], Stop> {
         let Settings { tiling, home, .. } = self.settings;
         let turns_of = |part: ShardAddress| {
             let is_foreign = is_above && home.prefix(part.level()) != Some(part);
@@ -222,7 +244,9 @@ impl Search<'_> {
         let mut parts = Vec::new();
         for part in words {
             parts.push(match self.proof(part, turns_of(part)) {
-                Err(Stop::Fail(WorkError::Silent(silent))) if silent == part => self.last_joined(triangle, part)?,
+                Err(Stop::Fail(WorkError::Silent(silent))) if silent == part => {
+                    self.last_joined(triangle, part)?
+                }
                 found => found?,
             });
             // If one replica lacks the proof later on, that is no reason to take over at once.
@@ -233,7 +257,11 @@ impl Search<'_> {
     }
 
     /// A triangle that is down stands with the proof that was last joined.
-    fn last_joined(&self, triangle: ShardAddress, silent: ShardAddress) -> Result<TriangleProof, WorkError> {
+    fn last_joined(
+        &self,
+        triangle: ShardAddress,
+        silent: ShardAddress,
+    ) -> Result<TriangleProof, WorkError> {
         let held = self.held(triangle)?;
         let part = held.iter().flat_map(RoundProof::parts).find(|part| part.triangle == silent);
         part.cloned().ok_or(WorkError::Silent(silent))
@@ -247,11 +275,13 @@ impl Search<'_> {
             return self.keep(held);
         }
         self.wait(triangle, turns)?;
-        let (source, tiling, made) = (self.source, self.settings.tiling, self.round.made.get(&triangle).cloned());
+        let (source, tiling, made) =
+            (self.source, self.settings.tiling, self.round.made.get(&triangle).cloned());
         let cut = self.cut(triangle, held.as_ref())?;
         // Its own proof is useless if nodes have meanwhile got a header that it lacks.
-        let is_useful =
-            |made: &RoundProof| !made.proof.claim.balanced || held.iter().all(|held| made.is_newer_than(held));
+        let is_useful = |made: &RoundProof| {
+            !made.proof.claim.balanced || held.iter().all(|held| made.is_newer_than(held))
+        };
         Err(Stop::Do(match made.filter(is_useful) {
             Some(made) if cut.is_covered_by(&made) => Action::Submit(Box::new(made)),
             made => Action::Prove(Box::new(cut.job(source, tiling, made.or(held).as_ref())?)),
@@ -266,18 +296,27 @@ impl Search<'_> {
     ) -> Result<TriangleProof, Stop> {
         let claim = Claim::join(children.each_ref().map(|child| &child.claim));
         let claim = claim.map_err(|error| WorkError::Sums(triangle, error))?;
-        if let Some(held) = self.held(triangle)?.filter(|held| held.proof.claim.epochs >= claim.epochs) {
+        if let Some(held) =
+            self.held(triangle)?.filter(|held| held.proof.claim.epochs >= claim.epochs)
+        {
             return self.keep(&held);
         }
         self.wait(triangle, turns)?;
-        if let Some(made) = self.round.made.get(&triangle).filter(|made| made.proof.claim == claim) {
+        if let Some(made) = self.round.made.get(&triangle).filter(|made| made.proof.claim == claim)
+        {
             return Err(Stop::Do(Action::Submit(Box::new(made.clone()))));
         }
         let circuit = Circuit::Join(Box::new(Join { children }));
-        Err(Stop::Do(Action::Prove(Box::new(Job { round: self.round.number, triangle, claim, circuit }))))
+        Err(Stop::Do(Action::Prove(Box::new(Job {
+            round: self.round.number,
+            triangle,
+            claim,
+            circuit,
+        }))))
     }
 
-    /// An earlier proof is submitted again for this round, which tells the workers above that no new one will come.
+    /// An earlier proof is submitted again for this round, which tells the workers above that no
+    /// new one will come.
     fn keep(&self, held: &RoundProof) -> Result<TriangleProof, Stop> {
         if held.round == self.round.number || held.triangle() == ShardAddress::ROOT {
             return Ok(held.proof.clone());
@@ -287,7 +326,11 @@ impl Search<'_> {
 
     /// Stops the search until a triangle's proof has been missing for so many turns.
     fn wait(&mut self, triangle: ShardAddress, turns: u32) -> Result<(), Stop> {
-        let noted = self.round.waiting.entry(triangle).and_modify(|since| *since = since.or(Some(self.now)));
+        let noted = self
+            .round
+            .waiting
+            .entry(triangle)
+            .and_modify(|since| *since = since.or(Some(self.now)));
         let since = noted.or_default().unwrap_or(self.now);
         let is_overdue = self.now.saturating_sub(since) >= self.turn.saturating_mul(turns);
         if is_overdue || self.round.made.contains_key(&triangle) {
@@ -304,12 +347,20 @@ impl Search<'_> {
         }
     }
 
-    fn cut(&mut self, triangle: ShardAddress, held: Option<&RoundProof>) -> Result<&Cut, WorkError> {
+    fn cut(
+        &mut self,
+        triangle: ShardAddress,
+        held: Option<&RoundProof>,
+    ) -> Result<&Cut, WorkError> {
         Ok(match self.round.cuts.entry(triangle) {
             Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(new) => {
-                new.insert(Cut::fetch(self.source, triangle, self.round.number, held, self.settings.rest)?)
-            }
+            Entry::Vacant(new) => new.insert(Cut::fetch(
+                self.source,
+                triangle,
+                self.round.number,
+                held,
+                self.settings.rest,
+            )?),
         })
     }
 }

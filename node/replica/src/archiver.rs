@@ -6,7 +6,8 @@
 //! | `index` | writes the rows by which queries search the segments, and deletes those of pruned ones |
 //! | `fill` | fetches the epochs that neither the store nor the archive has, from peers and from web servers |
 //!
-//! Each round derives its work from the files and the store, so a crash or an operator's command at any moment loses nothing.
+//! Each round derives its work from the files and the store, so a crash or an operator's command at
+//! any moment loses nothing.
 
 mod fill;
 mod index;
@@ -26,7 +27,8 @@ pub use seal::{first_needed, seal_the_rest};
 pub struct ArchiveSettings {
     /// The directory.
     pub dir: PathBuf,
-    /// Whether epochs are sealed within seconds. Otherwise they are sealed only when the store is about to forget their headers.
+    /// Whether epochs are sealed within seconds. Otherwise they are sealed only when the store is
+    /// about to forget their headers.
     pub is_prompt: bool,
     /// Published archives that may have what the peers lack.
     pub mirrors: Vec<Mirror>,
@@ -35,7 +37,8 @@ pub struct ArchiveSettings {
 impl ArchiveSettings {
     /// The archive of a node with the state directory `state`, whose operator may have `named` one.
     ///
-    /// A node that keeps its whole history has an archive in any case, because that is where it puts the epochs that it has missed.
+    /// A node that keeps its whole history has an archive in any case, because that is where it
+    /// puts the epochs that it has missed.
     #[must_use]
     pub fn choose(
         named: Option<PathBuf>,
@@ -52,7 +55,8 @@ impl ArchiveSettings {
     }
 }
 
-/// Starts the tasks that seal and fill the archive of a replica. They leave `disk_reserve_mib` free.
+/// Starts the tasks that seal and fill the archive of a replica. They leave `disk_reserve_mib`
+/// free.
 pub(crate) fn spawn(
     handle: &Arc<ReplicaHandle>,
     peer_book: &Arc<PeerBook>,

@@ -1,8 +1,9 @@
 //! Verifies clients' calls in groups, and passes them to the core in the order of their arrival.
 //!
-//! No call waits for a timer. A group is what the endpoint has read in one pass over its sockets, or while the group before was verified.
-//! A small one is verified right there, because waking another thread would take as long. Large ones go to a thread of their own, which
-//! stays at work until the queue is empty, however busy the endpoint is.
+//! No call waits for a timer. A group is what the endpoint has read in one pass over its sockets,
+//! or while the group before was verified. A small one is verified right there, because waking
+//! another thread would take as long. Large ones go to a thread of their own, which stays at work
+//! until the queue is empty, however busy the endpoint is.
 
 use std::collections::VecDeque;
 use std::sync::mpsc::{Sender, SyncSender, TrySendError, channel};
@@ -18,7 +19,8 @@ struct Queue<T> {
     /// Each with the number of its signatures.
     calls: VecDeque<(T, usize)>,
     signatures: usize,
-    /// Whether a task or the thread will take the waiting calls. Only one of them works at a time, which keeps the order.
+    /// Whether a task or the thread will take the waiting calls. Only one of them works at a time,
+    /// which keeps the order.
     is_served: bool,
 }
 
@@ -39,8 +41,9 @@ impl<T, J> Shared<T, J> {
     /// Takes the next group. With `None`, the caller's turn is over.
     fn pop(&self) -> Option<Vec<T>> {
         let (mut queue, mut group, mut count) = (self.queue(), Vec::new(), 0usize);
-        while let Some((call, signatures)) =
-            queue.calls.pop_front_if(|(_, more)| count == 0 || count.saturating_add(*more) <= GROUP_MAX)
+        while let Some((call, signatures)) = queue
+            .calls
+            .pop_front_if(|(_, more)| count == 0 || count.saturating_add(*more) <= GROUP_MAX)
         {
             count = count.saturating_add(signatures);
             group.push(call);
@@ -50,14 +53,18 @@ impl<T, J> Shared<T, J> {
         queue.is_served.then_some(group)
     }
 
-    /// The thread's turn. It waits for a full core, so that clients are refused meanwhile. If the core has ended, the calls are dropped.
+    /// The thread's turn. It waits for a full core, so that clients are refused meanwhile. If the
+    /// core has ended, the calls are dropped.
     fn serve_all(&self, first: Option<J>) {
-        for job in first.into_iter().chain(std::iter::from_fn(|| self.pop()).filter_map(&self.verify)) {
+        for job in
+            first.into_iter().chain(std::iter::from_fn(|| self.pop()).filter_map(&self.verify))
+        {
             drop(self.core.send(job));
         }
     }
 
-    /// The endpoint's turn. It passes to the thread when there is much to verify, or with a job that finds the core's queue full.
+    /// The endpoint's turn. It passes to the thread when there is much to verify, or with a job
+    /// that finds the core's queue full.
     async fn serve_few(self: Arc<Self>, thread: Sender<Option<J>>) {
         let is_few = || self.queue().signatures <= FEW;
         let mut job = None;
@@ -66,7 +73,9 @@ impl<T, J> Shared<T, J> {
             tokio::task::yield_now().await;
             if is_few() {
                 let Some(group) = self.pop() else { return };
-                if let Some(Err(TrySendError::Full(back))) = (self.verify)(group).map(|job| self.core.try_send(job)) {
+                if let Some(Err(TrySendError::Full(back))) =
+                    (self.verify)(group).map(|job| self.core.try_send(job))
+                {
                     job = Some(back);
                 }
             }
@@ -96,7 +105,9 @@ impl<T: Send + 'static, J: Send + 'static> Batcher<T, J> {
         let shared = Arc::new(Shared { queue, verify: Box::new(verify), core });
         let (thread, turns) = channel();
         let batcher = Batcher { shared: shared.clone(), thread };
-        std::thread::Builder::new().name(name).spawn(move || turns.iter().for_each(|job| shared.serve_all(job)))?;
+        std::thread::Builder::new()
+            .name(name)
+            .spawn(move || turns.iter().for_each(|job| shared.serve_all(job)))?;
         Ok(batcher)
     }
 

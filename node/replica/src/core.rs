@@ -1,8 +1,9 @@
 //! The core's thread, which executes all of a replica's effects in a safe order.
 //!
-//! Group commit: the thread steps through all queued inputs, writes their results as one atomic set, and syncs it if a
-//! step asked for that. Only then does it send messages, so one sync serves all of them. Rows of the index go to another thread
-//! afterwards ([`indexer`](crate::indexer)). Final entries go to the thread for programs before the commit, so they run during the sync.
+//! Group commit: the thread steps through all queued inputs, writes their results as one atomic
+//! set, and syncs it if a step asked for that. Only then does it send messages, so one sync serves
+//! all of them. Rows of the index go to another thread afterwards ([`indexer`](crate::indexer)).
+//! Final entries go to the thread for programs before the commit, so they run during the sync.
 
 use crate::disk_space::{DiskSpace, free_bytes};
 use crate::events::Events;
@@ -29,7 +30,9 @@ use smt_ledger::objects::LiveObjects;
 use smt_store::disk::Disk;
 use smt_store::{Durability, StoreError};
 use smt_types::message::{self, Message, NodeId};
-use smt_types::{Canonical, Epoch, HandOver, PublicKey, RealChecker, Reconfiguration, ShardAddress, Signer as _};
+use smt_types::{
+    Canonical, Epoch, HandOver, PublicKey, RealChecker, Reconfiguration, ShardAddress, Signer as _,
+};
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -37,13 +40,15 @@ use std::time::{Duration, Instant};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tracing::{debug, error, info, warn};
 
-/// Number of inputs after which a group commit takes no further job. It limits how long the first one waits.
+/// Number of inputs after which a group commit takes no further job. It limits how long the first
+/// one waits.
 const BURST_MAX: usize = 256;
 
 /// Longest sleep, so that a stop is noticed soon.
 const NAP_MAX: Duration = Duration::from_millis(500);
 
-/// Difference from the peers' clocks that causes a warning: half an epoch by default, far below the 5 s from which the replica pauses.
+/// Difference from the peers' clocks that causes a warning: half an epoch by default, far below the
+/// 5 s from which the replica pauses.
 const CLOCK_WARNED_US: u64 = 500_000;
 
 /// The state of the thread.
@@ -72,9 +77,11 @@ pub(crate) struct Core {
     pub(crate) waiting: Waiting,
     pub(crate) room: Room,
     pub(crate) disk_space: DiskSpace,
-    /// Hand-overs that have come during a pause. The roster knows them, so nobody would be asked for them again.
+    /// Hand-overs that have come during a pause. The roster knows them, so nobody would be asked
+    /// for them again.
     pub(crate) deferred: BTreeMap<(ShardAddress, Epoch), Job>,
-    /// Results of programs that have come during a pause. The core waits for them, and nobody would repeat them.
+    /// Results of programs that have come during a pause. The core waits for them, and nobody would
+    /// repeat them.
     pub(crate) deferred_results: Vec<Job>,
     /// Why another thread of the replica has failed.
     pub(crate) failure: Option<String>,
@@ -88,7 +95,8 @@ pub(crate) struct Core {
     pub(crate) config: Config,
     pub(crate) secrets: ReplicaSecrets,
     pub(crate) adoption: Option<Box<Adoption>>,
-    /// Whether the ledger is an empty stand-in for the start state of a restarted network. Nothing may be executed on it.
+    /// Whether the ledger is an empty stand-in for the start state of a restarted network. Nothing
+    /// may be executed on it.
     pub(crate) lacks_state: bool,
     /// For a follower: where its queries go. It sends nothing else.
     pub(crate) queries: Option<mpsc::Sender<(NodeId, message::Ask)>>,
@@ -114,7 +122,8 @@ impl Core {
             let mut effects = Effects::default();
             self.check_disk_space(&mut effects);
             let now = self.clock.now();
-            let wait = self.deadline().map_or(NAP_MAX, |at| Duration::from_micros(at.saturating_sub(now)));
+            let wait =
+                self.deadline().map_or(NAP_MAX, |at| Duration::from_micros(at.saturating_sub(now)));
             let first = self.jobs.recv_timeout(wait.min(NAP_MAX));
             let mut taken = first.as_ref().map_or(1, Job::inputs);
             let mut going = match first {
@@ -138,7 +147,12 @@ impl Core {
             }
             for (ask, reply) in std::mem::take(&mut self.sync_requests) {
                 // The requester may be gone.
-                drop(reply.send(self.state_server.answer(&mut self.replica, &self.disk, self.clock.now(), &ask)));
+                drop(reply.send(self.state_server.answer(
+                    &mut self.replica,
+                    &self.disk,
+                    self.clock.now(),
+                    &ask,
+                )));
             }
             if let Some(adoption) = self.adoption.take() {
                 self.adopt(*adoption)?;
@@ -181,7 +195,8 @@ impl Core {
         self.with_status(|status| status.paused = paused);
     }
 
-    /// Drops jobs that would need writes while the replica is paused. Peers will repeat what it misses.
+    /// Drops jobs that would need writes while the replica is paused. Peers will repeat what it
+    /// misses.
     fn leave(&mut self, job: Job) -> Option<Job> {
         match job {
             Job::Messages(messages, _) => {
@@ -210,7 +225,12 @@ impl Core {
                 adoption.done.send(false).ok();
                 None
             }
-            Job::Ask(_) | Job::Sync(..) | Job::Expect(_) | Job::StepBack(_) | Job::Fail(_) | Job::Stop => Some(job),
+            Job::Ask(_)
+            | Job::Sync(..)
+            | Job::Expect(_)
+            | Job::StepBack(_)
+            | Job::Fail(_)
+            | Job::Stop => Some(job),
         }
     }
 
@@ -219,11 +239,13 @@ impl Core {
         let job = if self.disk_space.is_short() { self.leave(job) } else { Some(job) };
         let Some(job) = job else { return true };
         match job {
-            Job::Messages(messages, _) => {
-                messages.into_iter().for_each(|(from, message)| self.take_input(Input::Message(from, message), effects))
-            }
+            Job::Messages(messages, _) => messages.into_iter().for_each(|(from, message)| {
+                self.take_input(Input::Message(from, message), effects)
+            }),
             Job::Submit(calls) => {
-                self.replica.ledger().prefetch(&calls.iter().flat_map(Checked::payers).collect::<Vec<_>>());
+                self.replica
+                    .ledger()
+                    .prefetch(&calls.iter().flat_map(Checked::payers).collect::<Vec<_>>());
                 for call in calls {
                     for (token, payment) in self.replies.open(call) {
                         self.take_input(Input::Submit(token, payment), effects);
@@ -274,8 +296,9 @@ impl Core {
         true
     }
 
-    /// Continues from a later cut that was fetched from others, and whose bulk the store has: one synced write set, then the same
-    /// steps as at a start. The replica's own votes and its open batches remain in its store.
+    /// Continues from a later cut that was fetched from others, and whose bulk the store has: one
+    /// synced write set, then the same steps as at a start. The replica's own votes and its open
+    /// batches remain in its store.
     fn adopt(&mut self, adoption: Adoption) -> Result<(), StoreError> {
         let Adoption { ledger, writes, done } = adoption;
         let is_news = ledger.epoch() > self.replica.decided();
@@ -289,7 +312,9 @@ impl Core {
             self.disk.commit(Durability::Synced)?;
             let signer = Box::new(self.secrets.clone());
             let now = self.clock.now();
-            let Some(replica) = Replica::recover(self.config.clone(), signer, ledger, &self.disk, now) else {
+            let Some(replica) =
+                Replica::recover(self.config.clone(), signer, ledger, &self.disk, now)
+            else {
                 unreachable!("the replica was built from this configuration before");
             };
             if let Some(failure) = self.disk.failure() {
@@ -302,10 +327,13 @@ impl Core {
                 _ => None,
             };
             let epoch = replica.decided().0;
-            (self.replica, self.state_server, self.lacks_state) = (replica, StateServer::default(), false);
+            (self.replica, self.state_server, self.lacks_state) =
+                (replica, StateServer::default(), false);
             // Clients with pending payments and operations are told to retry.
             (self.replies, self.waiting) = (Replies::default(), Waiting::default());
-            self.with_status(|status| (status.epoch, status.voting, status.not_voting) = (epoch, false, not_voting));
+            self.with_status(|status| {
+                (status.epoch, status.voting, status.not_voting) = (epoch, false, not_voting)
+            });
         }
         self.replica.expect_state(false);
         // The receiver may be gone.
@@ -371,7 +399,8 @@ impl Core {
                 Effect::Send(..) | Effect::Broadcast(_) | Effect::Publish(_) => {}
                 Effect::Reply(token, id, answer) => {
                     let is_queued = answer == Ok(smt_consensus::Stage::Received);
-                    if let Some(arrived) = self.replies.answer(token, answer).filter(|_| is_queued) {
+                    if let Some(arrived) = self.replies.answer(token, answer).filter(|_| is_queued)
+                    {
                         self.events.recent.payments().start(&id, arrived);
                     }
                 }
@@ -401,7 +430,8 @@ impl Core {
         Ok(())
     }
 
-    /// Publishes the round trip and how the clock compares with the peers', and warns when the clock has become wrong.
+    /// Publishes the round trip and how the clock compares with the peers', and warns when the
+    /// clock has become wrong.
     fn note_clock(&self) {
         let now = self.replica.clock();
         let mut before = now;
@@ -409,11 +439,17 @@ impl Core {
             before = std::mem::replace(&mut status.clock, now);
             status.round_trip = self.replica.round_trip();
         });
-        let is_off = |clock: ClockStatus| clock.ahead_us.is_some_and(|ahead| ahead.unsigned_abs() > CLOCK_WARNED_US);
+        let is_off = |clock: ClockStatus| {
+            clock.ahead_us.is_some_and(|ahead| ahead.unsigned_abs() > CLOCK_WARNED_US)
+        };
         let is_worse = (is_off(now) && !is_off(before)) || (now.is_wrong() && !before.is_wrong());
         if is_worse && let Some(text) = now.difference() {
             let node = self.replica.me();
-            let effect = if now.is_wrong() && !node.is_follower() { ", so the replica signs nothing" } else { "" };
+            let effect = if now.is_wrong() && !node.is_follower() {
+                ", so the replica signs nothing"
+            } else {
+                ""
+            };
             warn!(%node, "{text}{effect}; compare the system clock with NTP, because the peers may be the ones that are wrong");
         }
     }
@@ -426,11 +462,17 @@ impl Core {
             match (effect, &self.queries) {
                 (Effect::Send(_, Message::Ask(ask)), _) if self.is_left_to_stream(ask) => {}
                 // If the queue is full, the core will ask again.
-                (Effect::Send(to, Message::Ask(ask)), Some(queries)) => drop(queries.try_send((*to, ask.clone()))),
-                (Effect::Send(to, message), None) => outgoing.entry(*to).or_default().push(message.to_bytes().into()),
+                (Effect::Send(to, Message::Ask(ask)), Some(queries)) => {
+                    drop(queries.try_send((*to, ask.clone())))
+                }
+                (Effect::Send(to, message), None) => {
+                    outgoing.entry(*to).or_default().push(message.to_bytes().into())
+                }
                 (Effect::Broadcast(message), None) => {
                     let body = Bytes::from(message.to_bytes());
-                    for replica in self.replica.committee().indices().filter(|replica| *replica != me.replica) {
+                    for replica in
+                        self.replica.committee().indices().filter(|replica| *replica != me.replica)
+                    {
                         outgoing.entry(NodeId { replica, ..me }).or_default().push(body.clone());
                     }
                 }
@@ -453,12 +495,15 @@ impl Core {
         }
     }
 
-    /// Whether the stream of cuts makes a request superfluous. If the stream fails after all, the core repeats the request.
+    /// Whether the stream of cuts makes a request superfluous. If the stream fails after all, the
+    /// core repeats the request.
     fn is_left_to_stream(&self, ask: &message::Ask) -> bool {
         use message::Ask::{Batch, Chain, Cut, Log};
         match ask {
             Cut(_) if self.queries.is_some() => true,
-            Cut(_) | Batch(_) | Log(..) | Chain { .. } => self.gauges.is_streaming(self.clock.now()),
+            Cut(_) | Batch(_) | Log(..) | Chain { .. } => {
+                self.gauges.is_streaming(self.clock.now())
+            }
             _ => false,
         }
     }
@@ -489,7 +534,8 @@ impl Core {
             }
             Event::OtherForked(shard, epoch) => {
                 error!(%node, %shard, epoch = epoch.0, "a shard has forked: two headers of one epoch are certified");
-                let text = format!("shard {shard} has forked: two headers of epoch {epoch} are certified");
+                let text =
+                    format!("shard {shard} has forked: two headers of epoch {epoch} are certified");
                 self.with_status(|status| status.broken = Some(text));
             }
             Event::Evidence(evidence, replica) => {
@@ -499,7 +545,12 @@ impl Core {
             Event::Stages { stage, payments, batch, .. } => {
                 self.gauges.reached(core_stage(*stage), payments.len());
                 if *stage == smt_consensus::Stage::Final {
-                    self.events.recent.payments().finish(*batch, payments, Instant::now(), self.clock.now());
+                    self.events.recent.payments().finish(
+                        *batch,
+                        payments,
+                        Instant::now(),
+                        self.clock.now(),
+                    );
                 }
             }
             Event::GaveUp { id, reject, .. } => {
@@ -512,7 +563,8 @@ impl Core {
         self.events.publish(event);
     }
 
-    /// A hand-over is stored: a peer that has proven the old key of a seat no longer counts as that replica.
+    /// A hand-over is stored: a peer that has proven the old key of a seat no longer counts as that
+    /// replica.
     fn handed_over(&self, hand_over: &HandOver) {
         let (me, shard, epoch) = (self.config.node, hand_over.header.shard, hand_over.header.epoch);
         if let Err(refused) = self.roster.take(hand_over, &RealChecker) {
@@ -520,8 +572,9 @@ impl Core {
         }
         let Some(known) = self.roster.of(shard) else { return };
         let old = known.at(epoch);
-        let is_replaced =
-            |seat: &smt_types::ReplicaIndex| old.keys(*seat) != hand_over.members.get(usize::from(seat.0));
+        let is_replaced = |seat: &smt_types::ReplicaIndex| {
+            old.keys(*seat) != hand_over.members.get(usize::from(seat.0))
+        };
         for seat in old.indices().filter(is_replaced).map(|replica| NodeId { shard, replica }) {
             info!(%seat, epoch = epoch.0, "a seat has new keys");
             if let Some(peer) = self.peer_book.peer(seat) {

@@ -1,12 +1,13 @@
 //! Pauses the replica when disk space runs low.
 //!
-//! A failed write stops a replica, because it cannot know what has reached the disk. A paused replica answers queries but accepts nothing
-//! that needs a write, and it resumes when there is enough space. To its peers it looks offline.
+//! A failed write stops a replica, because it cannot know what has reached the disk. A paused
+//! replica answers queries but accepts nothing that needs a write, and it resumes when there is
+//! enough space. To its peers it looks offline.
 
 use std::path::Path;
 
-/// Default space to keep free. It suffices for the store's background writes: memory tables, and merged tables beside the
-/// old ones.
+/// Default space to keep free. It suffices for the store's background writes: memory tables, and
+/// merged tables beside the old ones.
 pub const DISK_RESERVE_MIB: u32 = 1024;
 
 /// Interval between checks, microseconds. No disk fills the reserve in that time.
@@ -30,7 +31,8 @@ impl DiskSpace {
         DiskSpace { reserve: u64::from(reserve_mib) << 20, due: 0, short: None }
     }
 
-    /// Checks the free space if it is time. Returns whether the replica must pause or can continue now.
+    /// Checks the free space if it is time. Returns whether the replica must pause or can continue
+    /// now.
     pub(crate) fn look(&mut self, now: u64, free: impl FnOnce() -> Option<u64>) -> bool {
         if now < self.due {
             return false;
@@ -54,7 +56,8 @@ impl DiskSpace {
         let reserve = mib(self.reserve);
         let text = |free| {
             format!(
-                "only {} MiB of disk space left, and {reserve} MiB must stay free: accepting nothing until there is more",
+                "only {} MiB of disk space left, and {reserve} MiB must stay free: accepting \
+                 nothing until there is more",
                 mib(free)
             )
         };
@@ -75,12 +78,21 @@ mod tests {
     #[test]
     fn pauses_below_the_reserve_and_goes_on_a_margin_above() {
         let mut disk_space = DiskSpace::new(100);
-        let steps =
-            [(100, false, false), (99, true, true), (120, false, true), (164, true, false), (100, false, false)];
+        let steps = [
+            (100, false, false),
+            (99, true, true),
+            (120, false, true),
+            (164, true, false),
+            (100, false, false),
+        ];
         for (step, (free_mib, is_news, is_short)) in (1u64..).zip(steps) {
             let now = step.saturating_mul(LOOK_US);
             assert_eq!(disk_space.look(now, || Some(free_mib << 20)), is_news, "{free_mib} MiB");
-            assert_eq!((disk_space.is_short(), disk_space.reason().is_some()), (is_short, is_short), "{free_mib} MiB");
+            assert_eq!(
+                (disk_space.is_short(), disk_space.reason().is_some()),
+                (is_short, is_short),
+                "{free_mib} MiB"
+            );
             // The next check is not due yet.
             assert!(!disk_space.look(now, || Some(0)));
         }

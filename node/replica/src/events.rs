@@ -1,7 +1,8 @@
-//! Passes the core's events on: stages of payments to [`watches`](crate::watches) and subscribers, and headers to subscribers.
+//! Passes the core's events on: stages of payments to [`watches`](crate::watches) and subscribers,
+//! and headers to subscribers.
 //!
-//! It runs on the core's thread. While no client waits or subscribes, an event costs three atomic operations. An event for many payments is
-//! encoded once for all subscribers.
+//! It runs on the core's thread. While no client waits or subscribes, an event costs three atomic
+//! operations. An event for many payments is encoded once for all subscribers.
 
 use crate::recent::Recent;
 use crate::watches::{Reached, Watches};
@@ -137,19 +138,29 @@ impl Events {
         self.subscribed.store(stages.fold(0, |bits, stage| bits | bit(*stage)), Ordering::Release);
     }
 
-    /// Publishes an event. Steps of payments with the same stage and epoch are collected until [`Self::flush`].
+    /// Publishes an event. Steps of payments with the same stage and epoch are collected until
+    /// [`Self::flush`].
     pub fn publish(&self, event: &Event) {
         if matches!(
             event,
-            Event::Stages { .. } | Event::Credited { .. } | Event::Incoming { .. } | Event::GaveUp { .. }
+            Event::Stages { .. }
+                | Event::Credited { .. }
+                | Event::Incoming { .. }
+                | Event::GaveUp { .. }
         ) {
             self.has_moved.store(true, Ordering::Relaxed);
         }
         match event {
-            Event::Stages { stage, epoch, payments, batch } if self.is_wanted(core_stage(*stage)) => {
+            Event::Stages { stage, epoch, payments, batch }
+                if self.is_wanted(core_stage(*stage)) =>
+            {
                 self.flush();
                 let (stage, epoch) = (core_stage(*stage), epoch_of(*stage, *epoch));
-                let at = |index| Reached { stage, epoch, final_at: (stage == Stage::Final).then_some((*batch, index)) };
+                let at = |index| Reached {
+                    stage,
+                    epoch,
+                    final_at: (stage == Stage::Final).then_some((*batch, index)),
+                };
                 self.watches.reached(payments.iter().map(|(id, index)| (*id, at(*index))));
                 self.notify(stage, epoch, &payments.iter().map(|(id, _)| *id).collect::<Vec<_>>());
             }
@@ -175,7 +186,8 @@ impl Events {
         }
     }
 
-    /// Takes the root of the accounts after a cut. Fees and the payments of objects change it without an event.
+    /// Takes the root of the accounts after a cut. Fees and the payments of objects change it
+    /// without an event.
     pub(crate) fn executed(&self, accounts: Digest) {
         if std::mem::replace(&mut *lock(&self.accounts), accounts) != accounts {
             self.has_moved.store(true, Ordering::Relaxed);
@@ -187,7 +199,8 @@ impl Events {
         self.activity.subscribe()
     }
 
-    /// Subscribes to the arrival of applied records whose batches are in a cut already. Such a record may complete a receipt.
+    /// Subscribes to the arrival of applied records whose batches are in a cut already. Such a
+    /// record may complete a receipt.
     pub fn late_records(&self) -> watch::Receiver<()> {
         self.late_records.subscribe()
     }
@@ -224,7 +237,8 @@ impl Events {
 
     fn publish_run(&self, run: &mut Run) {
         if let Some((stage, epoch)) = run.head.take() {
-            self.watches.reached(run.ids.iter().map(|id| (*id, Reached { stage, epoch, final_at: None })));
+            self.watches
+                .reached(run.ids.iter().map(|id| (*id, Reached { stage, epoch, final_at: None })));
             self.notify(stage, epoch, &run.ids);
             run.ids.clear();
         }

@@ -32,7 +32,8 @@ pub(crate) const FILE: &str = "snapshot.part";
 /// Interval between checks whether the replica is too far behind.
 const LOOK: Duration = Duration::from_secs(10);
 
-/// The pause between two searches of a node that has no state at all, after a restart of its network.
+/// The pause between two searches of a node that has no state at all, after a restart of its
+/// network.
 const EMPTY_LOOK: Duration = Duration::from_millis(200);
 
 /// Longest interval after fetched states did not fit on the disk.
@@ -61,7 +62,8 @@ pub(crate) struct Fetch {
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) dir: PathBuf,
     pub(crate) network: Arc<Network>,
-    /// Whether the node has started without the start state of its shard, so that it needs a state however young the network is.
+    /// Whether the node has started without the start state of its shard, so that it needs a state
+    /// however young the network is.
     pub(crate) lacks_state: bool,
 }
 
@@ -80,13 +82,16 @@ impl Fetch {
                 Ok(Some(cut)) => (pause, watch) = (LOOK, Watch::after(cut, &self.handle.pulse())),
                 Ok(None) => pause = if is_empty { EMPTY_LOOK } else { LOOK },
                 Err(FetchError::Stopped) => return,
-                // The replica cannot use a state now, and the fetched one may be what fills the disk. The next one may not fit either.
+                // The replica cannot use a state now, and the fetched one may be what fills the
+                // disk. The next one may not fit either.
                 Err(FetchError::Paused) => {
                     if std::fs::remove_file(self.dir.join(FILE)).is_ok() {
                         pause = pause.saturating_mul(2).min(LOOK_MAX);
                     }
                 }
-                Err(error) => warn!(%node, error = &error as &dyn std::error::Error, "cannot fetch the state"),
+                Err(error) => {
+                    warn!(%node, error = &error as &dyn std::error::Error, "cannot fetch the state")
+                }
             }
             if self.push(Job::Expect(false)).await.is_err() {
                 return;
@@ -107,7 +112,8 @@ impl Fetch {
             Step::Needed => {
                 info!(%node, epoch = own.0, "too far behind to catch up cut by cut: fetching the state");
                 self.tell("fetching the shard's state".to_owned(), 0);
-                // Blocks, so that it arrives before the state. If the core has ended, the next job fails.
+                // Blocks, so that it arrives before the state. If the core has ended, the next job
+                // fails.
                 drop(block_in_place(|| self.handle.jobs.send(Job::Expect(true))));
             }
             Step::Progress(progress) => {
@@ -139,13 +145,17 @@ impl Fetch {
         Ok(cut)
     }
 
-    /// Replaces the replica's state by that in the file. Returns the epoch and the time of its cut, unless the replica was as far already.
+    /// Replaces the replica's state by that in the file. Returns the epoch and the time of its cut,
+    /// unless the replica was as far already.
     ///
     /// A pause must not cancel this: the spare side may be cleared only once the core has answered.
     async fn adopt(&self, own: Epoch) -> Result<Option<(Epoch, u64)>, FetchError> {
         self.tell("storing the shard's state".to_owned(), 100);
         let (node, file, network) = (self.handle.node(), self.dir.join(FILE), self.network.clone());
-        let state = on_thread(move |_| Ok(ShardState::read(&file, &network, &RealChecker).map_err(Box::new)?)).await?;
+        let state = on_thread(move |_| {
+            Ok(ShardState::read(&file, &network, &RealChecker).map_err(Box::new)?)
+        })
+        .await?;
         let handle = self.handle.clone();
         let state = on_thread(move |is_wanted| {
             store_beside(handle.store(), state, &|| is_wanted() && handle.status().paused.is_none())
@@ -170,7 +180,9 @@ impl Fetch {
     /// Frees the space of an old state, or of a fetched one that was not used.
     async fn clear_spare_side(&self) {
         let (node, store) = (self.handle.node(), self.handle.store().clone());
-        if let Err(error) = on_thread(move |is_wanted| clear_spare_side(&store, node.shard, is_wanted)).await {
+        if let Err(error) =
+            on_thread(move |is_wanted| clear_spare_side(&store, node.shard, is_wanted)).await
+        {
             warn!(%node, error = &error as &dyn std::error::Error, "cannot delete an unused state");
         }
     }
@@ -183,7 +195,9 @@ impl Fetch {
     }
 
     fn tell(&self, text: String, percent: u8) {
-        self.handle.with_status(|status| (status.syncing, status.fetched_percent) = (Some(text), Some(percent)));
+        self.handle.with_status(|status| {
+            (status.syncing, status.fetched_percent) = (Some(text), Some(percent))
+        });
     }
 
     async fn push(&self, job: Job) -> Result<(), FetchError> {
@@ -191,7 +205,8 @@ impl Fetch {
     }
 }
 
-/// Runs long work so that the node can stop meanwhile. The work can ask whether its result is still wanted.
+/// Runs long work so that the node can stop meanwhile. The work can ask whether its result is still
+/// wanted.
 async fn on_thread<T: Send + 'static>(
     work: impl FnOnce(&dyn Fn() -> bool) -> Result<T, FetchError> + Send + 'static,
 ) -> Result<T, FetchError> {
@@ -203,7 +218,11 @@ async fn on_thread<T: Send + 'static>(
     result.await.map_err(|_| FetchError::Stopped)?
 }
 
-fn clear_spare_side(store: &Arc<Store>, shard: ShardAddress, goes_on: &dyn Fn() -> bool) -> Result<(), FetchError> {
+fn clear_spare_side(
+    store: &Arc<Store>,
+    shard: ShardAddress,
+    goes_on: &dyn Fn() -> bool,
+) -> Result<(), FetchError> {
     let disk = Disk::new(store.clone());
     let is_clear = store.commit_in_parts(&mut ShardLedger::spare_rows(shard, &disk)?, goes_on)?;
     // An unreadable row looks like the end.
@@ -242,12 +261,14 @@ enum Need {
 struct Watch {
     /// Its newest cut at the last check, and whether it was behind.
     last: Option<(u64, bool)>,
-    /// After a fetch: the age of its newest cut up to which another fetch would not bring it nearer.
+    /// After a fetch: the age of its newest cut up to which another fetch would not bring it
+    /// nearer.
     lag_us_max: Option<u64>,
 }
 
 impl Watch {
-    /// For a replica that has just taken the state of a cut. A long fetch leaves it far behind, and so would the next one.
+    /// For a replica that has just taken the state of a cut. A long fetch leaves it far behind, and
+    /// so would the next one.
     fn after((epoch, time_us): (Epoch, u64), pulse: &Pulse) -> Watch {
         let lag_us = pulse.beat_us.saturating_sub(time_us);
         Watch { last: Some((epoch.0, false)), lag_us_max: Some(lag_us.saturating_mul(2)) }
@@ -255,7 +276,8 @@ impl Watch {
 
     fn look(&mut self, epoch: u64, pulse: &Pulse) -> Need {
         let is_behind = pulse.behind > 0;
-        let is_within = self.lag_us_max.is_some_and(|max| pulse.beat_us.saturating_sub(pulse.cut_us) <= max);
+        let is_within =
+            self.lag_us_max.is_some_and(|max| pulse.beat_us.saturating_sub(pulse.cut_us) <= max);
         match self.last.replace((epoch, is_behind)) {
             Some((before, true)) if before == epoch && is_behind => Need::Yes,
             Some((before, _)) if before < epoch && is_within => Need::No,
@@ -271,7 +293,12 @@ mod tests {
     #[test]
     fn a_replica_that_catches_up_from_a_long_fetch_does_not_fetch_again() {
         // One cut a second.
-        let pulse = |epoch, now| Pulse { beat_us: now, cut_us: epoch, behind: now - epoch, ..Pulse::default() };
+        let pulse = |epoch, now| Pulse {
+            beat_us: now,
+            cut_us: epoch,
+            behind: now - epoch,
+            ..Pulse::default()
+        };
         let mut watch = Watch::after((Epoch(100), 100), &pulse(0, 400));
         for (epoch, now, need) in [
             (130, 410, Need::No),

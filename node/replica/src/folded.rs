@@ -1,4 +1,5 @@
-//! The summaries of triangles in recent rounds, both those folded here and those fetched from other replicas.
+//! The summaries of triangles in recent rounds, both those folded here and those fetched from other
+//! replicas.
 
 use smt_hierarchy::{Summary, Verified};
 use smt_types::message::NodeId;
@@ -10,7 +11,8 @@ use std::sync::{Mutex, PoisonError};
 /// Number of rounds that are kept.
 const ROUNDS_MAX: u64 = 64;
 
-/// Number of parts whose time is ahead that are remembered: about two hours of one shard, because provers ask for old rounds.
+/// Number of parts whose time is ahead that are remembered: about two hours of one shard, because
+/// provers ask for old rounds.
 const AHEAD_MAX: usize = 16_384;
 
 /// A verified message of the hierarchy, and its sender.
@@ -33,7 +35,12 @@ pub struct Folded {
 
 impl Folded {
     pub(super) fn new(round_us: u64) -> Folded {
-        Folded { round_us, folds: Mutex::default(), ahead: Mutex::default(), received: Default::default() }
+        Folded {
+            round_us,
+            folds: Mutex::default(),
+            ahead: Mutex::default(),
+            received: Default::default(),
+        }
     }
 
     /// A triangle in a round.
@@ -42,7 +49,8 @@ impl Folded {
         folds.get(&(round, triangle)).cloned()
     }
 
-    /// The epoch with which a shard stands in a round, if the shard's time was ahead, so that its stamps do not tell.
+    /// The epoch with which a shard stands in a round, if the shard's time was ahead, so that its
+    /// stamps do not tell.
     pub fn epoch_ahead(&self, round: u64, shard: ShardAddress) -> Option<Epoch> {
         self.ahead.lock().unwrap_or_else(PoisonError::into_inner).get(&(round, shard)).copied()
     }
@@ -68,7 +76,11 @@ impl Folded {
 
     /// Keeps the summary of a triangle with those of its parts.
     pub fn keep(&self, summary: Summary, parts: Vec<Summary>) {
-        for part in parts.iter().chain([&summary]).filter(|part| part.dense.time_us > self.end_us(summary.round)) {
+        for part in parts
+            .iter()
+            .chain([&summary])
+            .filter(|part| part.dense.time_us > self.end_us(summary.round))
+        {
             let mut ahead = self.ahead.lock().unwrap_or_else(PoisonError::into_inner);
             ahead.insert((summary.round, part.triangle), part.epoch);
             if ahead.len() > AHEAD_MAX {
@@ -88,9 +100,14 @@ impl Folded {
         }
     }
 
-    /// Snapshots received by gossip, by the level of their triangles; that of shards is the highest.
+    /// Snapshots received by gossip, by the level of their triangles; that of shards is the
+    /// highest.
     pub fn received(&self) -> impl Iterator<Item = (usize, u64)> + '_ {
-        self.received.iter().map(|count| count.load(Ordering::Relaxed)).enumerate().filter(|(_, count)| *count > 0)
+        self.received
+            .iter()
+            .map(|count| count.load(Ordering::Relaxed))
+            .enumerate()
+            .filter(|(_, count)| *count > 0)
     }
 }
 
@@ -116,6 +133,9 @@ mod tests {
         (ahead.epoch, ahead.dense.time_us) = (Epoch(7), 3_700_000_000);
         folded.keep(ahead, Vec::new());
         folded.keep(Summary::of(200, header), Vec::new());
-        assert_eq!([101, 200].map(|round| folded.epoch_ahead(round, ShardAddress::ROOT)), [Some(Epoch(7)), None]);
+        assert_eq!(
+            [101, 200].map(|round| folded.epoch_ahead(round, ShardAddress::ROOT)),
+            [Some(Epoch(7)), None]
+        );
     }
 }

@@ -1,7 +1,8 @@
 //! Sends the requests of a follower's core, which has no other way to reach replicas.
 //!
-//! Cuts come from the [`stream`](crate::stream). The core requests the rest: the time, the headers of other shards, and whatever the stream's
-//! source has left out. The answers are messages, which are verified and handled as usual.
+//! Cuts come from the [`stream`](crate::stream). The core requests the rest: the time, the headers
+//! of other shards, and whatever the stream's source has left out. The answers are messages, which
+//! are verified and handled as usual.
 
 use crate::handle::ReplicaHandle;
 use crate::ingress;
@@ -21,14 +22,15 @@ use tracing::debug;
 /// Maximum number of waiting queries. The core repeats what it still needs.
 pub(crate) const WAITING_MAX: usize = 256;
 
-/// How long a query waits unless the core repeats it. After that it is probably obsolete, and would only delay others.
+/// How long a query waits unless the core repeats it. After that it is probably obsolete, and would
+/// only delay others.
 const WAITING_PATIENCE: Duration = Duration::from_secs(2);
 
 /// Maximum number of concurrent requests.
 const ASKED_MAX: usize = 8;
 
-/// The same for one replica. It accepts six requests of a follower at a time. Forwarded calls take two, and the stream of cuts and the
-/// archive one each.
+/// The same for one replica. It accepts six requests of a follower at a time. Forwarded calls take
+/// two, and the stream of cuts and the archive one each.
 const ASKED_OF_EACH_MAX: usize = 2;
 
 /// Time limit for an answer.
@@ -81,10 +83,12 @@ impl Follower {
         }
     }
 
-    /// The requested replica, or another connected one of its shard. One that is `silent` is chosen only if all are.
+    /// The requested replica, or another connected one of its shard. One that is `silent` is chosen
+    /// only if all are.
     fn connected_replica(&self, to: NodeId, silent: &BTreeMap<NodeId, Instant>) -> Option<NodeId> {
         let connected = self.handle.swarm().connected();
-        let mut here: Vec<NodeId> = connected.iter().filter_map(|peer| self.peer_book.node(peer)).collect();
+        let mut here: Vec<NodeId> =
+            connected.iter().filter_map(|peer| self.peer_book.node(peer)).collect();
         here.retain(|node| node.shard == to.shard);
         if !here.iter().all(|node| silent.contains_key(node)) {
             here.retain(|node| !silent.contains_key(node));
@@ -95,7 +99,8 @@ impl Follower {
     }
 }
 
-/// Queries by their bytes, so that none is sent twice. The core makes many at once, but only two go to a replica at a time.
+/// Queries by their bytes, so that none is sent twice. The core makes many at once, but only two go
+/// to a replica at a time.
 #[derive(Default)]
 struct Queries {
     waiting: BTreeMap<Vec<u8>, (Instant, NodeId, Ask)>,
@@ -106,7 +111,11 @@ impl Queries {
     /// A query that is already waiting moves to `node`, so a replica that hangs cannot hold it up.
     fn add(&mut self, now: Instant, node: NodeId, ask: Ask) {
         // Any replica has the same answer, except for its time.
-        let key = if matches!(ask, Ask::Follow(message::Ask::Time(_))) { node.to_bytes() } else { ask.to_bytes() };
+        let key = if matches!(ask, Ask::Follow(message::Ask::Time(_))) {
+            node.to_bytes()
+        } else {
+            ask.to_bytes()
+        };
         if self.running.contains_key(&key) {
             return;
         }
@@ -122,9 +131,13 @@ impl Queries {
         if self.running.len() >= ASKED_MAX {
             return None;
         }
-        self.waiting.retain(|_, (since, ..)| now.saturating_duration_since(*since) < WAITING_PATIENCE);
-        let has_room = |node: NodeId| self.running.values().filter(|other| **other == node).count() < ASKED_OF_EACH_MAX;
-        let (key, (_, node, ask)) = self.waiting.extract_if(.., |_, (_, node, _)| has_room(*node)).next()?;
+        self.waiting
+            .retain(|_, (since, ..)| now.saturating_duration_since(*since) < WAITING_PATIENCE);
+        let has_room = |node: NodeId| {
+            self.running.values().filter(|other| **other == node).count() < ASKED_OF_EACH_MAX
+        };
+        let (key, (_, node, ask)) =
+            self.waiting.extract_if(.., |_, (_, node, _)| has_room(*node)).next()?;
         self.running.insert(key.clone(), node);
         Some((key, node, ask))
     }
@@ -140,21 +153,25 @@ enum Outcome {
 /// Sends a request and handles the answer.
 async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask: &Ask) -> Outcome {
     let Some(peer) = peer_book.peer(node) else { return Outcome::Done };
-    let answer = match handle.swarm().request_when_free(peer, ask.encode(), BUSY_PATIENCE, PATIENCE).await {
-        Ok(answer) => Answer::decode(&answer).map_err(|error| error.to_string()),
-        Err(RequestError::Timeout) => {
-            debug!(%node, "no answer in time");
-            return Outcome::TimedOut;
-        }
-        Err(error) => Err(error.to_string()),
-    };
+    let answer =
+        match handle.swarm().request_when_free(peer, ask.encode(), BUSY_PATIENCE, PATIENCE).await {
+            Ok(answer) => Answer::decode(&answer).map_err(|error| error.to_string()),
+            Err(RequestError::Timeout) => {
+                debug!(%node, "no answer in time");
+                return Outcome::TimedOut;
+            }
+            Err(error) => Err(error.to_string()),
+        };
     match answer {
         Ok(Answer::Messages(messages)) => {
-            // A cut has hundreds of small batches. One by one, each would cost a check of its own and a commit.
+            // A cut has hundreds of small batches. One by one, each would cost a check of its own
+            // and a commit.
             let mut messages = messages.into_iter().map(|message| (node, message)).peekable();
             while messages.peek().is_some() {
                 let group = messages.by_ref().take(ingress::GROUP_MAX).collect();
-                let Some(taken) = ingress::take_all(handle, group).await else { return Outcome::CoreEnded };
+                let Some(taken) = ingress::take_all(handle, group).await else {
+                    return Outcome::CoreEnded;
+                };
                 for _ in taken.into_iter().filter(|taken| *taken == Taken::Refused) {
                     ingress::blame(handle, peer_book, node, peer);
                 }
@@ -178,7 +195,9 @@ mod tests {
 
     fn add(queries: &mut Queries, replica: u8, epochs: Range<u64>) {
         let node = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(replica) };
-        epochs.for_each(|epoch| queries.add(*NOW, node, Ask::Follow(message::Ask::Cut(Epoch(epoch)))));
+        epochs.for_each(|epoch| {
+            queries.add(*NOW, node, Ask::Follow(message::Ask::Cut(Epoch(epoch))))
+        });
     }
 
     /// The replicas that get a request now.

@@ -1,12 +1,13 @@
-//! Gauges of the core's thread. Health checks and `/metrics` read them without asking the thread, so they work even if
-//! it is stuck.
+//! Gauges of the core's thread. Health checks and `/metrics` read them without asking the thread,
+//! so they work even if it is stuck.
 
 use smt_api::stage::{STAGES_FOLLOWED, Stage};
 use smt_types::Epoch;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// Written by the core's thread, but for the time and the gas of programs. Times are microseconds of the process's clock.
+/// Written by the core's thread, but for the time and the gas of programs. Times are microseconds
+/// of the process's clock.
 #[derive(Debug)]
 pub struct Gauges {
     /// When the replica started.
@@ -25,9 +26,11 @@ pub struct Gauges {
     gas: AtomicU64,
     /// Memory of old versions of the tries, for a cut that is served to other nodes.
     held_bytes: AtomicU64,
-    /// The oldest cut that nodes may have fetched here and are catching up from; 0 if there is none.
+    /// The oldest cut that nodes may have fetched here and are catching up from; 0 if there is
+    /// none.
     needed_from: AtomicU64,
-    /// Until this time, the stream of cuts is delivering what the core would request. The stream's task writes it.
+    /// Until this time, the stream of cuts is delivering what the core would request. The stream's
+    /// task writes it.
     quiet_until_us: AtomicU64,
     /// Number of payments that have reached each of [`STAGES_FOLLOWED`] since the start.
     stages: [AtomicU64; STAGES_FOLLOWED.len()],
@@ -38,7 +41,8 @@ pub struct Gauges {
 pub struct Pulse {
     /// Time since the replica started, by the monotonic clock.
     pub uptime_us: u64,
-    /// Time since it executed its newest cut, by that clock; `None` if it has executed none since its start.
+    /// Time since it executed its newest cut, by that clock; `None` if it has executed none since
+    /// its start.
     pub since_cut_us: Option<u64>,
     /// See [`Gauges`].
     pub beat_us: u64,

@@ -1,7 +1,7 @@
 //! Validates gossiped snapshots: decides which are relayed and which this replica uses.
 //!
-//! A decision depends only on the message and the clock. If it depended on this replica's state, a replica that is behind would leave
-//! holes in the gossip.
+//! A decision depends only on the message and the clock. If it depended on this replica's state, a
+//! replica that is behind would leave holes in the gossip.
 
 use crate::handle::ReplicaHandle;
 use crate::hierarchy::{BYTES_MAX, topic};
@@ -20,7 +20,8 @@ const HEADERS_MAX: usize = 64;
 /// Rounds of which summaries are passed on, before the one in progress and after it.
 const ROUNDS: (u64, u64) = (8, 1);
 
-/// Number of signatures of a header from which verifying it blocks a runtime worker long enough to move its other tasks.
+/// Number of signatures of a header from which verifying it blocks a runtime worker long enough to
+/// move its other tasks.
 const MANY_SIGNERS: usize = 4;
 
 /// What has been passed on lately.
@@ -40,7 +41,9 @@ impl Gossip {
         received_on: &str,
         body: &[u8],
     ) -> Verdict {
-        let Ok(message) = hierarchy::Message::from_bytes(body, BYTES_MAX) else { return Verdict::Reject };
+        let Ok(message) = hierarchy::Message::from_bytes(body, BYTES_MAX) else {
+            return Verdict::Reject;
+        };
         let (triangle, sender) = match &message {
             hierarchy::Message::Header(certified) => {
                 let header = &certified.header;
@@ -54,7 +57,8 @@ impl Gossip {
             hierarchy::Message::Summary(signed) => {
                 let summary = &signed.summary;
                 let now = handle.folded.round_at(clock.now());
-                let is_now = (now.saturating_sub(ROUNDS.0)..=now.saturating_add(ROUNDS.1)).contains(&summary.round);
+                let is_now = (now.saturating_sub(ROUNDS.0)..=now.saturating_add(ROUNDS.1))
+                    .contains(&summary.round);
                 let said = self.said.get(&(summary.round, summary.triangle));
                 if !is_now || said.is_some_and(|said| !said.accepts(&signed.by, summary)) {
                     return Verdict::Ignore;
@@ -64,7 +68,8 @@ impl Gossip {
             _ => return Verdict::Reject,
         };
         let sender = from.unwrap_or(sender);
-        let is_here = |above: ShardAddress| is_in(&handle.node.shard, &above) && topic(&above) == received_on;
+        let is_here =
+            |above: ShardAddress| is_in(&handle.node.shard, &above) && topic(&above) == received_on;
         if !triangle.parent().is_some_and(is_here) {
             return Verdict::Ignore;
         }
@@ -90,7 +95,8 @@ impl Gossip {
                 if known.len() > HEADERS_MAX {
                     known.pop_first();
                 }
-                // The core stores it. Its signatures are not checked again: the results are remembered.
+                // The core stores it. Its signatures are not checked again: the results are
+                // remembered.
                 if let Ok(message) = handle.gate.message(sender, Message::Header(certified.clone()))
                     && handle.push(Job::Messages(vec![(sender, message)], None)).await.is_err()
                 {

@@ -1,7 +1,8 @@
-//! Keeps the roster current by requesting hand-overs from each replica that connects or names an unknown committee.
+//! Keeps the roster current by requesting hand-overs from each replica that connects or names an
+//! unknown committee.
 //!
-//! It uses requests instead of messages, because a node whose key has been replaced is only a guest at its peers and must learn of the
-//! hand-over too.
+//! It uses requests instead of messages, because a node whose key has been replaced is only a guest
+//! at its peers and must learn of the hand-over too.
 
 use crate::handle::ReplicaHandle;
 use crate::ingress;
@@ -42,11 +43,14 @@ pub(super) struct HandOvers {
 }
 
 impl HandOvers {
-    /// Whether a peer is of a distant shard while an adjacent one is connected, which knows as much. Distant peers come and go all the time.
+    /// Whether a peer is of a distant shard while an adjacent one is connected, which knows as
+    /// much. Distant peers come and go all the time.
     fn is_needless(&self, peer: &PeerId) -> bool {
-        let steps =
-            |peer: &PeerId| self.peer_book.node(peer).map(|node| distance(node.shard, self.handle.node().shard));
-        steps(peer) > Some(1) && self.handle.swarm().connected().iter().any(|other| steps(other) == Some(1))
+        let steps = |peer: &PeerId| {
+            self.peer_book.node(peer).map(|node| distance(node.shard, self.handle.node().shard))
+        };
+        steps(peer) > Some(1)
+            && self.handle.swarm().connected().iter().any(|other| steps(other) == Some(1))
     }
 
     /// Runs until the task is aborted.
@@ -93,7 +97,9 @@ async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> Pee
         // A hand-over carries its own proof, so its sender does not matter.
         let from = NodeId::follower(handle.node().shard);
         for hand_over in hand_overs {
-            if ingress::take(&handle, from, Message::HandOver(Box::new(hand_over))).await != Taken::Handed {
+            if ingress::take(&handle, from, Message::HandOver(Box::new(hand_over))).await
+                != Taken::Handed
+            {
                 break;
             }
         }
@@ -119,6 +125,7 @@ pub async fn ask(swarm: &SwarmHandle, peer: PeerId, known: message::Ask) -> Opti
         Err(_) => swarm.request_as_other(peer, body, PATIENCE).await.ok()?,
     };
     let Answer::Messages(messages) = Answer::decode(&answer).ok()? else { return None };
-    let hand_over = |message| if let Message::HandOver(hand_over) = message { Some(*hand_over) } else { None };
+    let hand_over =
+        |message| if let Message::HandOver(hand_over) = message { Some(*hand_over) } else { None };
     Some(messages.into_iter().filter_map(hand_over).collect())
 }

@@ -41,7 +41,8 @@ pub struct Status {
     pub clock: ClockStatus,
     /// Its committee's round trip.
     pub round_trip: RoundTrip,
-    /// When each seat of its committee has last signed, in microseconds since 1970. A follower sees no signatures of single seats.
+    /// When each seat of its committee has last signed, in microseconds since 1970. A follower sees
+    /// no signatures of single seats.
     pub signed_us: Arc<BTreeMap<ReplicaIndex, u64>>,
     /// The seat that puts operations in order.
     pub sequencer: u8,
@@ -123,10 +124,13 @@ impl ReplicaHandle {
 
     /// How long to wait for other replicas, at the distance of its committee.
     pub fn timeout(&self, wait: Wait) -> Duration {
-        Duration::from_micros(self.status.lock().unwrap_or_else(PoisonError::into_inner).round_trip.wait_us(wait))
+        Duration::from_micros(
+            self.status.lock().unwrap_or_else(PoisonError::into_inner).round_trip.wait_us(wait),
+        )
     }
 
-    /// Whether the core's thread still runs. Long work on other threads asks this, so that it does not delay a stop.
+    /// Whether the core's thread still runs. Long work on other threads asks this, so that it does
+    /// not delay a stop.
     pub fn is_running(&self) -> bool {
         self.ended.has_changed().is_ok()
     }
@@ -161,8 +165,9 @@ impl ReplicaHandle {
         &self.swarm
     }
 
-    /// Submits one call's payments and returns their progress in order, as soon as all have reached `wanted` or failed, or at `deadline`.
-    /// Payments that do not fit into the queue are refused ([`Busy`](crate::watches::SubmitError::Busy)).
+    /// Submits one call's payments and returns their progress in order, as soon as all have reached
+    /// `wanted` or failed, or at `deadline`. Payments that do not fit into the queue are refused
+    /// ([`Busy`](crate::watches::SubmitError::Busy)).
     ///
     /// # Errors
     /// [`Unavailable::Stopped`].
@@ -183,7 +188,8 @@ impl ReplicaHandle {
         &self.payments
     }
 
-    /// Submits an operation on a shared object and waits until it has run. `None` if the replica stops or pauses.
+    /// Submits an operation on a shared object and waits until it has run. `None` if the replica
+    /// stops or pauses.
     pub async fn operate(&self, operation: SignedOperation) -> Option<Outcome> {
         let (reply, answer) = oneshot::channel();
         self.operations.push((operation, reply), 1);
@@ -201,7 +207,8 @@ impl ReplicaHandle {
         }
     }
 
-    /// Waits until this replica has run everything that was answered to anybody before now. `None` if it stops or pauses.
+    /// Waits until this replica has run everything that was answered to anybody before now. `None`
+    /// if it stops or pauses.
     pub async fn confirm(&self) -> Option<Outcome> {
         let (reply, answer) = oneshot::channel();
         self.push(Job::Confirm(reply)).await.ok()?;
@@ -225,7 +232,8 @@ impl ReplicaHandle {
         answer.await.map_err(|_| Unavailable::Stopped)
     }
 
-    /// What becomes of a message of `from` that the gate has refused. Honest replicas may know another committee than this one does.
+    /// What becomes of a message of `from` that the gate has refused. Honest replicas may know
+    /// another committee than this one does.
     pub fn refused(&self, from: NodeId, refused: &Refused) -> Taken {
         match refused {
             Refused::Unknown(_) => {
@@ -238,7 +246,8 @@ impl ReplicaHandle {
         }
     }
 
-    /// Runs `task`, but not beyond the end of the core's thread. A task that waits for a payment would keep the store open until its time is up.
+    /// Runs `task`, but not beyond the end of the core's thread. A task that waits for a payment
+    /// would keep the store open until its time is up.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut ended = self.ended.clone();
         tokio::spawn(async move {
@@ -255,9 +264,12 @@ impl ReplicaHandle {
         change(&mut self.status.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// Queues a job. If the queue stays full, fails after a short wait, so that clients do not pile up.
+    /// Queues a job. If the queue stays full, fails after a short wait, so that clients do not pile
+    /// up.
     pub async fn push(&self, job: Job) -> Result<(), Unavailable> {
-        tokio::time::timeout(Duration::from_secs(4), self.hand_on(job)).await.unwrap_or(Err(Unavailable::Busy))
+        tokio::time::timeout(Duration::from_secs(4), self.hand_on(job))
+            .await
+            .unwrap_or(Err(Unavailable::Busy))
     }
 
     /// Queues a job, and waits as long as the queue is full.
@@ -280,7 +292,8 @@ impl ReplicaHandle {
 
     /// Stops the core's thread after its last commit.
     pub fn stop(&self) {
-        // If the queue is full, a helper thread waits for space. A thread that has ended needs nothing.
+        // If the queue is full, a helper thread waits for space. A thread that has ended needs
+        // nothing.
         if let Err(TrySendError::Full(job)) = self.jobs.try_send(Job::Stop) {
             let jobs = self.jobs.clone();
             std::thread::spawn(move || drop(jobs.send(job)));

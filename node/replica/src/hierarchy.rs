@@ -1,7 +1,7 @@
 //! A replica's part in the hierarchy that folds all shards' snapshots into one cut per round.
 //!
-//! [`smt_hierarchy`] has the rules; this module adds gossip, messages and time. Payments and credits do not
-//! depend on it.
+//! [`smt_hierarchy`] has the rules; this module adds gossip, messages and time. Payments and
+//! credits do not depend on it.
 
 use crate::folded::Received;
 use crate::handle::ReplicaHandle;
@@ -21,10 +21,12 @@ use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::mpsc;
 use tracing::{debug, error};
 
-/// First byte of a message of the hierarchy. Messages of the core begin with their kind, a small number.
+/// First byte of a message of the hierarchy. Messages of the core begin with their kind, a small
+/// number.
 const MARK: u8 = 0xff;
 
-/// Longest gossiped message. A header that has changed more than some 500 channels is longer, and its triad has to ask for it.
+/// Longest gossiped message. A header that has changed more than some 500 channels is longer, and
+/// its triad has to ask for it.
 pub(super) const BYTES_MAX: usize = 63 << 10;
 
 /// Maximum number of waiting messages. Lost ones are requested again.
@@ -51,17 +53,21 @@ pub(super) fn take(handle: &ReplicaHandle, from: NodeId, bytes: &[u8]) -> Taken 
         }
         refused => {
             debug!(%from, ?refused, "message of the hierarchy refused");
-            refused.and_then(Result::err).map_or(Taken::Refused, |refused| handle.refused(from, &refused))
+            refused
+                .and_then(Result::err)
+                .map_or(Taken::Refused, |refused| handle.refused(from, &refused))
         }
     }
 }
 
-/// Takes a header that has come with credits or because of them. It may be the last one of a shard that nobody gossips.
+/// Takes a header that has come with credits or because of them. It may be the last one of a shard
+/// that nobody gossips.
 pub(super) fn overhear(handle: &ReplicaHandle, from: NodeId, certified: &CertifiedHeader) {
     let shard = certified.header.shard;
     if shard != handle.node.shard
         && shard.parent() == handle.node.shard.parent()
-        && let Ok(message) = smt_hierarchy::verify(&handle.gate, Message::Header(Box::new(certified.clone())))
+        && let Ok(message) =
+            smt_hierarchy::verify(&handle.gate, Message::Header(Box::new(certified.clone())))
     {
         drop(handle.hierarchy_inbox.try_send((from, message)));
     }
@@ -76,11 +82,13 @@ pub(super) struct Folding {
     pub(super) inbox: mpsc::Receiver<Received>,
 }
 
-/// The newest header of each shard of the own triad in the store: one of them may never publish another.
+/// The newest header of each shard of the own triad in the store: one of them may never publish
+/// another.
 fn stored(handle: &ReplicaHandle) -> Vec<CertifiedHeader> {
     let (here, reader) = (handle.node.shard, Committed(&handle.store));
     let triad = here.siblings().into_iter().flatten();
-    let others = triad.filter_map(|shard| stored::header(&reader, shard, stored::newest_of(&reader, shard)?));
+    let others = triad
+        .filter_map(|shard| stored::header(&reader, shard, stored::newest_of(&reader, shard)?));
     let own = stored::header(&reader, here, Epoch(handle.status().epoch));
     others.chain(own).collect()
 }
@@ -96,7 +104,8 @@ impl Folding {
             }
         }
         loop {
-            let wait = Duration::from_micros(self.hierarchy.deadline().saturating_sub(self.clock.now()));
+            let wait =
+                Duration::from_micros(self.hierarchy.deadline().saturating_sub(self.clock.now()));
             let input = tokio::select! {
                 Some((from, message)) = self.inbox.recv() => Some(Input::Message(from, message)),
                 header = headers.recv() => match header {
@@ -117,7 +126,9 @@ impl Folding {
     /// A certified header that this replica has already.
     fn certified(&self, header: &CertifiedHeader) -> Option<Input> {
         // If its signatures have just been verified, the results are remembered.
-        let checked = smt_hierarchy::verify(&self.handle.gate, Message::Header(Box::new(header.clone()))).ok()?;
+        let checked =
+            smt_hierarchy::verify(&self.handle.gate, Message::Header(Box::new(header.clone())))
+                .ok()?;
         Some(Input::Message(self.handle.node, checked))
     }
 
@@ -133,7 +144,9 @@ impl Folding {
                 }
             }
             Effect::Publish(triangle, message) => {
-                if let Err(refused) = self.handle.swarm.publish(&topic(&triangle), Bytes::from(message.to_bytes())) {
+                if let Err(refused) =
+                    self.handle.swarm.publish(&topic(&triangle), Bytes::from(message.to_bytes()))
+                {
                     debug!(%node, %triangle, %refused, "summary not gossiped");
                 }
             }

@@ -1,4 +1,5 @@
-//! Reads account histories. A row of the store refers to a payment in its batch or parcel, and an archived cut has the payments themselves.
+//! Reads account histories. A row of the store refers to a payment in its batch or parcel, and an
+//! archived cut has the payments themselves.
 
 use smt_archive::body::Decided;
 use smt_consensus::Reader;
@@ -71,17 +72,26 @@ impl<'a> HistoryReader<'a> {
     }
 }
 
-/// The entries of an account in an archived cut, ascending by key. Keys and entries are the same as a store has for that cut, so a client's
-/// cursor stays valid when the cut moves to the archive.
-pub fn archived(Decided { cut, body, .. }: &Decided, account: &Address) -> Vec<(Vec<u8>, HistoryEntry)> {
+/// The entries of an account in an archived cut, ascending by key. Keys and entries are the same as
+/// a store has for that cut, so a client's cursor stays valid when the cut moves to the archive.
+pub fn archived(
+    Decided { cut, body, .. }: &Decided,
+    account: &Address,
+) -> Vec<(Vec<u8>, HistoryEntry)> {
     let (shard, epoch, mut entries) = (cut.header.shard, cut.header.epoch, Vec::new());
     let mut received = 0u64..;
     let mut list = |credit: &Credit, paid: u64, received: u64| {
         if credit.has_money() && credit.payer == *account {
-            entries.push((stored::paid_key(account, epoch, Seq(paid)), of_credit(credit, true, epoch)));
+            entries.push((
+                stored::paid_key(account, epoch, Seq(paid)),
+                of_credit(credit, true, epoch),
+            ));
         }
         if credit.has_money() && credit.payee == *account {
-            entries.push((stored::received_key(account, epoch, received), of_credit(credit, false, epoch)));
+            entries.push((
+                stored::received_key(account, epoch, received),
+                of_credit(credit, false, epoch),
+            ));
         }
     };
     for (SignedPayment { payment, .. }, number) in body.payments.iter().zip(&mut received) {
@@ -91,8 +101,11 @@ pub fn archived(Decided { cut, body, .. }: &Decided, account: &Address) -> Vec<(
     }
     let (own, arrived): (Vec<&Credit>, Vec<&Credit>) =
         body.credits.iter().partition(|credit| shard.contains(&credit.payer));
-    let (fees, sent): (Vec<&Credit>, Vec<&Credit>) = own.into_iter().partition(|credit| credit.is_fees_of(shard));
-    for (credit, number) in arrived.into_iter().filter(|credit| credit.has_money()).zip(&mut received) {
+    let (fees, sent): (Vec<&Credit>, Vec<&Credit>) =
+        own.into_iter().partition(|credit| credit.is_fees_of(shard));
+    for (credit, number) in
+        arrived.into_iter().filter(|credit| credit.has_money()).zip(&mut received)
+    {
         list(credit, 0, number);
     }
     for ((credit, paid), number) in sent.into_iter().zip(0..).zip(received) {
@@ -108,7 +121,19 @@ pub fn archived(Decided { cut, body, .. }: &Decided, account: &Address) -> Vec<(
 
 fn of_credit(credit: &Credit, out: bool, epoch: Epoch) -> HistoryEntry {
     let Credit { payer, seq, payment: id, payee, amount, .. } = *credit;
-    let (counterparty, memo) = (if out { payee } else { payer }, credit.memo().unwrap_or_default().to_vec());
+    let (counterparty, memo) =
+        (if out { payee } else { payer }, credit.memo().unwrap_or_default().to_vec());
     let (returned, refusal) = (credit.is_reply(), credit.outcome().and_then(Result::err));
-    HistoryEntry { out, id, counterparty, amount, seq, epoch, memo, returned, refusal, collected: false }
+    HistoryEntry {
+        out,
+        id,
+        counterparty,
+        amount,
+        seq,
+        epoch,
+        memo,
+        returned,
+        refusal,
+        collected: false,
+    }
 }

@@ -1,7 +1,8 @@
 //! The thread that writes the index of payments ([`smt_consensus::index`]).
 //!
-//! With three rows for each payment, the index is most of what a replica writes. The core's thread only queues the rows, because nothing
-//! waits for them and the next start rewrites any that are missing.
+//! With three rows for each payment, the index is most of what a replica writes. The core's thread
+//! only queues the rows, because nothing waits for them and the next start rewrites any that are
+//! missing.
 
 use smt_store::{Durability, Store, StoreError, WriteSet};
 use smt_types::message::NodeId;
@@ -49,7 +50,11 @@ impl Indexer {
     /// # Errors
     /// That of an earlier set. The store accepts no further commits then.
     pub(crate) fn write(&mut self, writes: WriteSet) -> Result<(), StoreError> {
-        if writes.is_empty() || self.orders.send(Order::Write(writes)).is_ok() { Ok(()) } else { self.join() }
+        if writes.is_empty() || self.orders.send(Order::Write(writes)).is_ok() {
+            Ok(())
+        } else {
+            self.join()
+        }
     }
 
     /// Waits until all queued sets are written.
@@ -58,7 +63,11 @@ impl Indexer {
     /// As [`Self::write`].
     pub(crate) fn flush(&mut self) -> Result<(), StoreError> {
         let (mark, reached) = sync_channel(0);
-        if self.orders.send(Order::Mark(mark)).is_ok() && reached.recv().is_ok() { Ok(()) } else { self.join() }
+        if self.orders.send(Order::Mark(mark)).is_ok() && reached.recv().is_ok() {
+            Ok(())
+        } else {
+            self.join()
+        }
     }
 
     fn join(&mut self) -> Result<(), StoreError> {
@@ -69,7 +78,8 @@ impl Indexer {
 
 impl Drop for Indexer {
     fn drop(&mut self) {
-        // The thread holds the store open. If it has failed, the core's own commits have reported that.
+        // The thread holds the store open. If it has failed, the core's own commits have reported
+        // that.
         self.orders.send(Order::Stop).ok();
         drop(self.thread.take().map(JoinHandle::join));
     }

@@ -1,7 +1,8 @@
 //! Turns swarm events into verified inputs. Signatures are verified here, not on the core's thread.
 //!
-//! Messages that have arrived together are verified together. So the busier a replica is, the fuller its batches of signatures are, whatever
-//! the size of its peers' batches. Large ones are split over all cores ([`signature_cache`](crate::signature_cache)).
+//! Messages that have arrived together are verified together. So the busier a replica is, the
+//! fuller its batches of signatures are, whatever the size of its peers' batches. Large ones are
+//! split over all cores ([`signature_cache`](crate::signature_cache)).
 
 use crate::gossip::Gossip;
 use crate::handle::ReplicaHandle;
@@ -17,7 +18,8 @@ use smt_types::message::{MAX_MESSAGE_BYTES, Message, NodeId};
 use std::sync::Arc;
 use tracing::{debug, warn};
 
-/// Number of clients' signatures from which another thread verifies them, so that the runtime's worker goes on with the sockets.
+/// Number of clients' signatures from which another thread verifies them, so that the runtime's
+/// worker goes on with the sockets.
 const MANY: usize = 96;
 
 /// Checking a message without clients' signatures takes about as long as so many of those.
@@ -39,7 +41,8 @@ pub struct Forwarded {
     pub reply: ReplySlot,
     /// Whether the sender is no replica.
     pub is_guest: bool,
-    /// A guest's address. Anybody can make up any number of identities, so limits for guests count by address.
+    /// A guest's address. Anybody can make up any number of identities, so limits for guests count
+    /// by address.
     pub origin: Option<std::net::IpAddr>,
 }
 
@@ -66,9 +69,12 @@ pub(crate) async fn run(
                 let mut group = Vec::from_iter(open(&handle, &peer_book, from, &body));
                 for _ in 1..GROUP_MAX {
                     next = events.try_recv();
-                    let fits =
-                        |event: &mut SwarmEvent| bytes < GROUP_BYTES && matches!(event, SwarmEvent::Message { .. });
-                    let Some(SwarmEvent::Message { from, body }) = next.take_if(fits) else { break };
+                    let fits = |event: &mut SwarmEvent| {
+                        bytes < GROUP_BYTES && matches!(event, SwarmEvent::Message { .. })
+                    };
+                    let Some(SwarmEvent::Message { from, body }) = next.take_if(fits) else {
+                        break;
+                    };
                     bytes = bytes.saturating_add(body.len());
                     group.extend(open(&handle, &peer_book, from, &body));
                 }
@@ -90,7 +96,9 @@ pub(crate) async fn run(
                 }
             }
             // Only replicas may forward requests.
-            Some(SwarmEvent::Request { from, body, reply }) if peer_book.speaker(&from).is_some() => {
+            Some(SwarmEvent::Request { from, body, reply })
+                if peer_book.speaker(&from).is_some() =>
+            {
                 answer(Forwarded { from, body, reply, is_guest: false, origin: None })
             }
             // The handshake also lets in peers that are only to be asked for hand-overs.
@@ -145,7 +153,8 @@ fn open(
     None
 }
 
-/// Counts a message that no honest replica sends. After too many, disconnects the sender and refuses it for a while.
+/// Counts a message that no honest replica sends. After too many, disconnects the sender and
+/// refuses it for a while.
 pub(crate) fn blame(handle: &ReplicaHandle, peer_book: &PeerBook, sender: NodeId, peer: PeerId) {
     if peer_book.blame(sender) {
         warn!(node = %sender, %peer, "sent invalid messages: disconnected and refused for a minute");
@@ -155,21 +164,34 @@ pub(crate) fn blame(handle: &ReplicaHandle, peer_book: &PeerBook, sender: NodeId
 
 /// Verifies a message and passes it to the core.
 pub(crate) async fn take(handle: &ReplicaHandle, from: NodeId, message: Message) -> Taken {
-    take_all(handle, vec![(from, message)]).await.and_then(|mut taken| taken.pop()).unwrap_or(Taken::Stopped)
+    take_all(handle, vec![(from, message)])
+        .await
+        .and_then(|mut taken| taken.pop())
+        .unwrap_or(Taken::Stopped)
 }
 
-/// Verifies messages and passes the valid ones to the core as one job. Returns what became of each; `None` if the core has ended.
-pub(crate) async fn take_all(handle: &ReplicaHandle, messages: Vec<(NodeId, Message)>) -> Option<Vec<Taken>> {
+/// Verifies messages and passes the valid ones to the core as one job. Returns what became of each;
+/// `None` if the core has ended.
+pub(crate) async fn take_all(
+    handle: &ReplicaHandle,
+    messages: Vec<(NodeId, Message)>,
+) -> Option<Vec<Taken>> {
     let (taken, valid) = check_all(handle, messages).await?;
     if !valid.is_empty() {
         // Waiting here stops reading from the swarm, which slows down the senders.
-        let permits = handle.messages.clone().acquire_many_owned(u32::try_from(valid.len()).ok()?).await.ok()?;
+        let permits = handle
+            .messages
+            .clone()
+            .acquire_many_owned(u32::try_from(valid.len()).ok()?)
+            .await
+            .ok()?;
         handle.hand_on(Job::Messages(valid, Some(permits))).await.ok()?;
     }
     Some(taken)
 }
 
-/// Verifies messages. Returns the verdict on each, and the valid ones, which the caller has to pass to the core.
+/// Verifies messages. Returns the verdict on each, and the valid ones, which the caller has to pass
+/// to the core.
 pub(crate) async fn check_all(
     handle: &ReplicaHandle,
     messages: Vec<(NodeId, Message)>,
@@ -221,12 +243,18 @@ async fn verify(
     messages: Vec<(NodeId, Message)>,
 ) -> Option<Vec<Result<VerifiedMessage, Refused>>> {
     let (gate, here) = (handle.gate.clone(), handle.node.shard);
-    let count: usize = messages.iter().map(|(_, message)| signatures(message).max(PER_MESSAGE)).sum();
+    let count: usize =
+        messages.iter().map(|(_, message)| signatures(message).max(PER_MESSAGE)).sum();
     let work = move || {
-        let ours = messages.iter().filter(|(from, _)| from.shard == here).map(|(_, message)| message);
+        let ours =
+            messages.iter().filter(|(from, _)| from.shard == here).map(|(_, message)| message);
         let large = ours.clone().filter(|message| signatures(message) > 0).count();
-        // In a triad a final batch comes with its proof of four signatures. For fewer, it does not pay to hash a batch twice.
-        if large > 1 || (large == 1 && ours.clone().any(|message| matches!(message, Message::Certificate(_)))) {
+        // In a triad a final batch comes with its proof of four signatures. For fewer, it does not
+        // pay to hash a batch twice.
+        if large > 1
+            || (large == 1
+                && ours.clone().any(|message| matches!(message, Message::Certificate(_))))
+        {
             gate.check_ahead(ours);
         }
         messages.into_iter().map(|(from, message)| gate.message(from, message)).collect()

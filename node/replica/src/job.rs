@@ -19,7 +19,8 @@ pub type Question = Box<dyn FnOnce(&Replica<ShardLedger>, &Disk) + Send>;
 
 /// A job for the core's thread.
 pub enum Job {
-    /// Verified messages of replicas. They share a commit. Several hold a permit each, so that waiting messages are bounded as jobs are.
+    /// Verified messages of replicas. They share a commit. Several hold a permit each, so that
+    /// waiting messages are bounded as jobs are.
     Messages(Vec<(NodeId, VerifiedMessage)>, Option<OwnedSemaphorePermit>),
     /// Clients' payments, in calls.
     Submit(Vec<Checked>),
@@ -97,10 +98,13 @@ pub enum Unavailable {
 impl From<Unavailable> for RpcError {
     fn from(error: Unavailable) -> RpcError {
         match error {
-            Unavailable::Stopped => {
-                RpcError::new(ErrorKind::ShardUnavailable, "the replica behind this endpoint has stopped")
+            Unavailable::Stopped => RpcError::new(
+                ErrorKind::ShardUnavailable,
+                "the replica behind this endpoint has stopped",
+            ),
+            Unavailable::Busy => {
+                RpcError::new(ErrorKind::Overloaded, "the replica's queue is full")
             }
-            Unavailable::Busy => RpcError::new(ErrorKind::Overloaded, "the replica's queue is full"),
         }
     }
 }

@@ -1,4 +1,5 @@
-//! A running replica: the protocol's core on its own thread, and the tasks that feed it and carry out its effects.
+//! A running replica: the protocol's core on its own thread, and the tasks that feed it and carry
+//! out its effects.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -26,9 +27,13 @@
 //! | [`recent`] | the newest payments and operations, their rates, and times to `final` |
 //! | [`gauges`] | the thread's measurements, for health checks and `/metrics` |
 //!
-//! All queues are bounded. While the core's queue is full, the swarm is not read. While the queue of payments is full, clients get
-//! `overloaded`. The swarm limits the outgoing messages for each peer.
-#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
+//! All queues are bounded. While the core's queue is full, the swarm is not read. While the queue
+//! of payments is full, clients get `overloaded`. The swarm limits the outgoing messages for each
+//! peer.
+#![cfg_attr(
+    test,
+    allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")
+)]
 
 pub mod archiver;
 mod batcher;

@@ -24,7 +24,8 @@ pub type Call = (Verified<SignedOperation>, oneshot::Sender<Outcome>);
 /// The same before it is verified.
 pub(crate) type Unchecked = (SignedOperation, oneshot::Sender<Outcome>);
 
-/// Verifies all operations in one batch. Answers those with an invalid signature at once, and returns the others if there are any.
+/// Verifies all operations in one batch. Answers those with an invalid signature at once, and
+/// returns the others if there are any.
 pub(crate) fn check(gate: &Gate, calls: Vec<Unchecked>) -> Option<Vec<Call>> {
     let (operations, replies): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
     let mut checked = Vec::new();

@@ -1,13 +1,14 @@
 //! A bounded queue of client payments whose signatures are verified in batches.
 //!
-//! Calls are verified in groups ([`batcher`](crate::batcher)), and the valid payments of a group go to the core as one job. Messages of
-//! peers are verified elsewhere ([`ingress`](crate::ingress)), so neither side waits for the other.
+//! Calls are verified in groups ([`batcher`](crate::batcher)), and the valid payments of a group go
+//! to the core as one job. Messages of peers are verified elsewhere ([`ingress`](crate::ingress)),
+//! so neither side waits for the other.
 //!
-//! A payment holds one of [`WAITING_MAX`] permits from its submission to the core's answer. If verification or the core
-//! is stuck, clients are refused and nothing grows.
+//! A payment holds one of [`WAITING_MAX`] permits from its submission to the core's answer. If
+//! verification or the core is stuck, clients are refused and nothing grows.
 //!
-//! When the core's queue is full, payers who have waited come first: a single payment whose payer has not paid for [`WAITED_S`] seconds
-//! may use the queue's reserve.
+//! When the core's queue is full, payers who have waited come first: a single payment whose payer
+//! has not paid for [`WAITED_S`] seconds may use the queue's reserve.
 
 use crate::batcher::Batcher;
 use crate::watches::{SubmitError, Ticket};
@@ -38,7 +39,8 @@ pub const WAITED_S: u64 = 2;
 /// Number of slots in [`Payers`].
 const PAYER_SLOTS: usize = 1 << 16;
 
-/// Which payers have paid lately. Payers whose addresses hash to the same slot count as one, so the table has a fixed size.
+/// Which payers have paid lately. Payers whose addresses hash to the same slot count as one, so the
+/// table has a fixed size.
 #[derive(Debug)]
 struct Payers {
     /// From when on each may use the reserve, in seconds since `start`.
@@ -61,11 +63,14 @@ impl Payers {
     /// These have signed payments just now.
     fn note(&self, payers: impl Iterator<Item = Address>) {
         let from = self.start.elapsed().as_secs().saturating_add(WAITED_S);
-        payers.filter_map(|payer| self.slot(&payer)).for_each(|slot| slot.store(from, Ordering::Relaxed));
+        payers
+            .filter_map(|payer| self.slot(&payer))
+            .for_each(|slot| slot.store(from, Ordering::Relaxed));
     }
 
     fn has_waited(&self, payer: &Address) -> bool {
-        self.slot(payer).is_some_and(|slot| slot.load(Ordering::Relaxed) <= self.start.elapsed().as_secs())
+        self.slot(payer)
+            .is_some_and(|slot| slot.load(Ordering::Relaxed) <= self.start.elapsed().as_secs())
     }
 }
 
@@ -143,7 +148,9 @@ impl Answers {
 
     fn send(self) {
         drop(self.permits);
-        self.ticket.start(self.outcomes.into_iter().flatten().map(|outcome| Ok(core_stage(outcome?).into())));
+        self.ticket.start(
+            self.outcomes.into_iter().flatten().map(|outcome| Ok(core_stage(outcome?).into())),
+        );
     }
 }
 
@@ -184,10 +191,13 @@ impl<J: Send + 'static> Payments<J> {
         Ok(Payments { calls, gauge, payers })
     }
 
-    /// Queues payments in order as far as there are permits, and refuses the others. The results go to `ticket`.
+    /// Queues payments in order as far as there are permits, and refuses the others. The results go
+    /// to `ticket`.
     pub(super) fn submit(&self, mut payments: Vec<Submission>, ticket: Ticket) {
-        let has_waited = matches!(&payments[..], [only] if self.payers.has_waited(&only.slot().payer));
-        let permits = self.take(payments.len().min(CHECKED_MAX), if has_waited { RESERVE } else { 0 });
+        let has_waited =
+            matches!(&payments[..], [only] if self.payers.has_waited(&only.slot().payer));
+        let permits =
+            self.take(payments.len().min(CHECKED_MAX), if has_waited { RESERVE } else { 0 });
         let (missing, mut outcomes) = (permits.count, vec![None; permits.count]);
         outcomes.resize(payments.len(), Some(Err(SubmitError::Busy)));
         payments.truncate(missing);
@@ -211,8 +221,8 @@ impl<J: Send + 'static> Payments<J> {
         self.gauge.free() == 0
     }
 
-    /// Takes at most `wanted` permits. Payments in excess are refused before their signatures are verified, so that
-    /// refusals stay cheap under overload.
+    /// Takes at most `wanted` permits. Payments in excess are refused before their signatures are
+    /// verified, so that refusals stay cheap under overload.
     fn take(&self, wanted: usize, reserve: usize) -> Permits {
         let room = self.gauge.room().saturating_add(reserve).min(WAITING_MAX);
         let free = |waiting: usize| wanted.min(room.saturating_sub(waiting));
@@ -277,7 +287,8 @@ impl Checked {
     }
 }
 
-/// Calls that the core is working on. Dropping them ends their watches, so their clients get an error.
+/// Calls that the core is working on. Dropping them ends their watches, so their clients get an
+/// error.
 #[derive(Debug, Default)]
 pub(crate) struct Replies {
     open: HashMap<u64, Answers>,
@@ -286,12 +297,16 @@ pub(crate) struct Replies {
 
 impl Replies {
     /// Adds a call. Returns its payments with the tokens for [`Self::answer`].
-    pub(crate) fn open(&mut self, call: Checked) -> impl Iterator<Item = (u64, Verified<Submission>)> + use<> {
+    pub(crate) fn open(
+        &mut self,
+        call: Checked,
+    ) -> impl Iterator<Item = (u64, Verified<Submission>)> + use<> {
         let number = self.next;
         // Calls have 54 bits: they never run out.
         self.next = number.wrapping_add(1) & (u64::MAX >> INDEX_BITS);
         self.open.insert(number, call.answers);
-        let token = move |index: usize| (number << INDEX_BITS) | u64::try_from(index).unwrap_or_default();
+        let token =
+            move |index: usize| (number << INDEX_BITS) | u64::try_from(index).unwrap_or_default();
         call.payments.into_iter().map(move |(index, payment)| (token(index), payment))
     }
 

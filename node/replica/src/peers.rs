@@ -13,10 +13,11 @@
 //! | [`forwarded`] | the format of calls between replicas |
 //! | `view` | what all replicas of a process know about their network |
 //!
-//! A replica has two keys: its *identity* (the libp2p peer id, which the connection proves) and its *consensus key*
-//! (that of its seat in the committee). In the handshake, the consensus key signs both peer ids and a fresh nonce. This signature,
-//! not the address book, proves that a peer is a replica; the address book only has addresses. So a replica may change
-//! its identity at any time, and a stolen identity is useless.
+//! A replica has two keys: its *identity* (the libp2p peer id, which the connection proves) and its
+//! *consensus key* (that of its seat in the committee). In the handshake, the consensus key signs
+//! both peer ids and a fresh nonce. This signature, not the address book, proves that a peer is a
+//! replica; the address book only has addresses. So a replica may change its identity at any time,
+//! and a stolen identity is useless.
 
 mod claims;
 pub mod discovery;
@@ -43,7 +44,9 @@ pub use view::{About, NetworkView};
 pub use visits::Visits;
 
 use futures::future::BoxFuture;
-use smt_gossip::{EventReceiver, HandshakeError, NetworkTag, PeerId, SpawnError, SwarmConfig, SwarmHandle};
+use smt_gossip::{
+    EventReceiver, HandshakeError, NetworkTag, PeerId, SpawnError, SwarmConfig, SwarmHandle,
+};
 use smt_types::{Digest, NetworkId};
 
 /// A connection event.
@@ -57,18 +60,28 @@ pub enum Contact {
     Replaced(smt_types::message::NodeId),
 }
 
-/// The newest wire version that this program speaks. A connection uses the newest version that both nodes speak.
+/// The newest wire version that this program speaks. A connection uses the newest version that both
+/// nodes speak.
 pub const PROTOCOL_VERSION: u16 = 14;
-/// The oldest one. It must include the previous release, so that replicas can be upgraded one after another.
+/// The oldest one. It must include the previous release, so that replicas can be upgraded one after
+/// another.
 pub const PROTOCOL_VERSION_MIN: u16 = 14;
 
 /// What nodes of a network exchange first, to detect other networks.
 #[must_use]
 pub fn tag(network: NetworkId, genesis_hash: Digest) -> NetworkTag {
-    NetworkTag { oldest: PROTOCOL_VERSION_MIN, newest: PROTOCOL_VERSION, network: network.0, genesis: genesis_hash.0 }
+    NetworkTag {
+        oldest: PROTOCOL_VERSION_MIN,
+        newest: PROTOCOL_VERSION,
+        network: network.0,
+        genesis: genesis_hash.0,
+    }
 }
 
-/// Starts a swarm. The future is boxed so that the swarm is compiled here, once and with optimisation, and not in each calling crate.
-pub fn spawn_swarm(config: SwarmConfig) -> BoxFuture<'static, Result<(SwarmHandle, EventReceiver), SpawnError>> {
+/// Starts a swarm. The future is boxed so that the swarm is compiled here, once and with
+/// optimisation, and not in each calling crate.
+pub fn spawn_swarm(
+    config: SwarmConfig,
+) -> BoxFuture<'static, Result<(SwarmHandle, EventReceiver), SpawnError>> {
     Box::pin(smt_gossip::spawn(config))
 }

@@ -1,8 +1,10 @@
-//! The threads that run the programs of shared objects ([`smt_consensus::executor`]), so that the core's thread never does.
+//! The threads that run the programs of shared objects ([`smt_consensus::executor`]), so that the
+//! core's thread never does.
 //!
-//! Programs usually have the lower priority of the threads for clients, so that payments go first on a busy machine. But a replica that is
-//! behind has to run them faster than its shard does, so it gives them the core's priority. That takes a second thread, because raising a
-//! thread's priority needs privileges.
+//! Programs usually have the lower priority of the threads for clients, so that payments go first
+//! on a busy machine. But a replica that is behind has to run them faster than its shard does, so
+//! it gives them the core's priority. That takes a second thread, because raising a thread's
+//! priority needs privileges.
 
 use crate::gauges::Gauges;
 use crate::job::Job;
@@ -16,7 +18,8 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
-/// Maximum number of waiting jobs. A replica has one out at a time, and each state that it has replaced may have left another.
+/// Maximum number of waiting jobs. A replica has one out at a time, and each state that it has
+/// replaced may have left another.
 const WAITING_MAX: usize = 16;
 
 /// The core's end of the threads. When it is dropped, they end after their jobs.
@@ -36,17 +39,26 @@ impl Programs {
         recent: Arc<Recent>,
         hand_on: impl Fn(Job) -> bool + Send + 'static,
     ) -> std::io::Result<Programs> {
-        // A job holds the state that its results replace. It is kept for one more turn, so that the core does not have to free that state.
+        // A job holds the state that its results replace. It is kept for one more turn, so that the
+        // core does not have to free that state.
         let mut last = None;
         Programs::spawn(&format!("programs {node}"), move |job: executor::Job| {
             let begin = Instant::now();
             let outcome = catch_unwind(AssertUnwindSafe(|| job.run()));
-            let used = outcome.iter().flat_map(executor::Results::entries).flat_map(|(_, executed)| &executed.used);
-            gauges.ran_programs(begin.elapsed(), used.map(|used| used.gas).fold(0, u64::saturating_add));
+            let used = outcome
+                .iter()
+                .flat_map(executor::Results::entries)
+                .flat_map(|(_, executed)| &executed.used);
+            gauges.ran_programs(
+                begin.elapsed(),
+                used.map(|used| used.gas).fold(0, u64::saturating_add),
+            );
             for (entry, executed) in outcome.iter().flat_map(executor::Results::entries) {
                 recent.operations().note(entry, executed, clock::now_us());
             }
-            let goes_on = hand_on(outcome.map_or_else(|panic| Job::Fail(panicked(&job, panic.as_ref())), Job::Ran));
+            let goes_on = hand_on(
+                outcome.map_or_else(|panic| Job::Fail(panicked(&job, panic.as_ref())), Job::Ran),
+            );
             drop(last.replace(job));
             goes_on
         })
@@ -73,7 +85,8 @@ impl<J: Send + 'static> Programs<J> {
         Ok(Programs { usual: thread(lower_priority)?, urgent: thread(|| ())? })
     }
 
-    /// Queues a job of a replica that is so many epochs `behind`. Its results come back as [`Job::Ran`].
+    /// Queues a job of a replica that is so many epochs `behind`. Its results come back as
+    /// [`Job::Ran`].
     pub(crate) fn run(&self, job: J, behind: u64) {
         let thread = if behind == 0 { &self.usual } else { &self.urgent };
         // The threads end only after the core.
@@ -83,11 +96,15 @@ impl<J: Send + 'static> Programs<J> {
 
 /// Why the replica stops.
 fn panicked(job: &executor::Job, panic: &(dyn std::any::Any + Send)) -> String {
-    let text = panic.downcast_ref::<String>().map(String::as_str).or_else(|| panic.downcast_ref::<&str>().copied());
+    let text = panic
+        .downcast_ref::<String>()
+        .map(String::as_str)
+        .or_else(|| panic.downcast_ref::<&str>().copied());
     let executor::JobId { first, last, .. } = job.id();
     let text = text.unwrap_or("no message");
     format!(
-        "the thread that runs programs panicked in entries {first} to {last} of the log ({text}); the store is intact"
+        "the thread that runs programs panicked in entries {first} to {last} of the log ({text}); \
+         the store is intact"
     )
 }
 
@@ -99,7 +116,8 @@ mod tests {
     fn programs_have_the_normal_priority_only_while_the_replica_is_behind() {
         let niceness = || rustix::process::getpriority_process(None).unwrap();
         let (report, reports) = sync_channel(1);
-        let programs = Programs::spawn("programs", move |(): ()| report.send(niceness()).is_ok()).unwrap();
+        let programs =
+            Programs::spawn("programs", move |(): ()| report.send(niceness()).is_ok()).unwrap();
         let (normal, low) = (niceness(), (niceness() + 5).min(19));
         for (behind, expected) in [(0, low), (40, normal), (1, normal), (0, low)] {
             programs.run((), behind);

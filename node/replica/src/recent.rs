@@ -1,6 +1,8 @@
-//! What this replica has done in the last minutes, for `smt_getActivity`. It is in memory only, and no part of the protocol.
+//! What this replica has done in the last minutes, for `smt_getActivity`. It is in memory only, and
+//! no part of the protocol.
 //!
-//! Payments and operations have a lock each, so the core's thread never waits for the thread that runs programs.
+//! Payments and operations have a lock each, so the core's thread never waits for the thread that
+//! runs programs.
 
 mod operations;
 mod payments;

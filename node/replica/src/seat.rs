@@ -1,4 +1,5 @@
-//! Changes of a shard's seats and rules. The core decides them, and this module passes it the node operator's approvals.
+//! Changes of a shard's seats and rules. The core decides them, and this module passes it the node
+//! operator's approvals.
 //!
 //! | module | purpose |
 //! | --- | --- |

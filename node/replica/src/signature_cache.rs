@@ -1,8 +1,8 @@
 //! A cache of valid signatures.
 //!
-//! A payment arrives again when its batch is sent again, and in batches of other gateways when its certificate is late.
-//! This happens when a replica is overloaded. Verifying each copy again would keep it overloaded. Signatures of headers
-//! arrive alone, then in certificates, then with credits.
+//! A payment arrives again when its batch is sent again, and in batches of other gateways when its
+//! certificate is late. This happens when a replica is overloaded. Verifying each copy again would
+//! keep it overloaded. Signatures of headers arrive alone, then in certificates, then with credits.
 
 use rayon::prelude::*;
 use smt_types::crypto::Field;
@@ -12,7 +12,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// Number of cached signatures: those of all payments that may not be in a cut yet. 4 MiB.
 const CACHED: usize = 1 << 18;
 
-/// Least number of signatures that a core checks at a time, where several cores share a batch. In smaller parts each would cost more.
+/// Least number of signatures that a core checks at a time, where several cores share a batch. In
+/// smaller parts each would cost more.
 const PART_MIN: usize = 384;
 
 type Item = (PublicKey, Digest, Signature);
@@ -23,7 +24,8 @@ enum Scheme {
     BabyJubJub,
 }
 
-/// A checker that verifies each signature once with `C`. The cache holds 128 bits of a hash with a secret key.
+/// A checker that verifies each signature once with `C`. The cache holds 128 bits of a hash with a
+/// secret key.
 pub(crate) struct SignatureCache<C> {
     inner: C,
     /// One for each scheme.
@@ -40,7 +42,13 @@ impl<C: Checker> SignatureCache<C> {
     }
 
     /// The cache entry for a signature, its key and the signed digest.
-    fn mark(&self, scheme: Scheme, key: &[u8; 32], signed: &[u8; 32], signature: &[u8; 64]) -> u128 {
+    fn mark(
+        &self,
+        scheme: Scheme,
+        key: &[u8; 32],
+        signed: &[u8; 32],
+        signature: &[u8; 64],
+    ) -> u128 {
         let secret = match (scheme, &self.keys) {
             (Scheme::Ed25519, [secret, _]) | (Scheme::BabyJubJub, [_, secret]) => secret,
         };
@@ -84,7 +92,8 @@ impl<C: Checker> SignatureCache<C> {
             let known = self.known();
             marks.iter().map(|mark| has(&known, *mark)).collect()
         };
-        let new: Vec<Item> = items.iter().zip(&valid).filter(|(_, known)| !**known).map(|(item, _)| *item).collect();
+        let new: Vec<Item> =
+            items.iter().zip(&valid).filter(|(_, known)| !**known).map(|(item, _)| *item).collect();
         if new.is_empty() {
             return valid;
         }
@@ -133,7 +142,9 @@ impl<C: Checker> Checker for SignatureCache<C> {
     }
 
     fn check_all(&self, items: &[Item]) -> bool {
-        self.check_new(items, |new| vec![self.inner.check_all(new); new.len()]).iter().all(|valid| *valid)
+        self.check_new(items, |new| vec![self.inner.check_all(new); new.len()])
+            .iter()
+            .all(|valid| *valid)
     }
 
     fn check_each(&self, items: &[Item]) -> Vec<bool> {
@@ -175,7 +186,10 @@ mod tests {
             items[bad].1 = Digest::ZERO;
             let checker = || SignatureCache::new(RealChecker, [7; 32]);
             assert!(!checker().check_all(&items));
-            assert_eq!(checker().check_each(&items), (0..1_000).map(|at| at != bad).collect::<Vec<_>>());
+            assert_eq!(
+                checker().check_each(&items),
+                (0..1_000).map(|at| at != bad).collect::<Vec<_>>()
+            );
         }
     }
 
@@ -196,6 +210,8 @@ mod tests {
         assert_eq!(asked(), 3);
         assert!(checker.check_all(&good) && checker.check(&good[0].0, &good[0].1, &good[0].2));
         assert_eq!(asked(), 0);
-        assert!(!checker.check_all(&mixed) && !checker.check(&mixed[3].0, &mixed[3].1, &mixed[3].2));
+        assert!(
+            !checker.check_all(&mixed) && !checker.check(&mixed[3].0, &mixed[3].1, &mixed[3].2)
+        );
     }
 }

@@ -94,7 +94,8 @@ pub enum StartError {
     },
     /// The start state of a network that continues another one cannot be used.
     #[error(
-        "cannot load the shard's start state. Copy the directory `start` of `smt-node genesis build` next to the genesis file"
+        "cannot load the shard's start state. Copy the directory `start` of `smt-node genesis \
+         build` next to the genesis file"
     )]
     Start(#[from] restart::FileError),
     /// The archive cannot be read or written.
@@ -125,7 +126,8 @@ pub enum StartError {
 
 /// What a replica needs to start.
 pub struct StartReplica {
-    /// The seat that its keys are meant for. It follows the shard while the committee has other keys there.
+    /// The seat that its keys are meant for. It follows the shard while the committee has other
+    /// keys there.
     pub node: NodeId,
     /// Its secrets.
     pub secrets: ReplicaSecrets,
@@ -139,7 +141,8 @@ pub struct StartReplica {
     pub admitted: Vec<PeerId>,
     /// The directory of its store.
     pub dir: PathBuf,
-    /// The directory of the genesis file. If the network continues another one, its start states lie there too.
+    /// The directory of the genesis file. If the network continues another one, its start states
+    /// lie there too.
     pub genesis_dir: PathBuf,
     /// Whether its keys have never signed anything, see [`first_start`](crate::first_start).
     pub is_first_start: bool,
@@ -217,9 +220,11 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     let node = from.node;
     let identity = identity(from.genesis_hash, node);
     let store_error = |source| StartError::Store { node, source };
-    let first = from.network.committee(node.shard).and_then(|committee| committee.keys(node.replica));
+    let first =
+        from.network.committee(node.shard).and_then(|committee| committee.keys(node.replica));
     if first.is_some_and(|first| first.ed25519 != from.secrets.key()) {
-        // New keys follow the shard until they have their seat, so they can take over a follower's store: it has nothing that was signed.
+        // New keys follow the shard until they have their seat, so they can take over a follower's
+        // store: it has nothing that was signed.
         let follower = self::identity(from.genesis_hash, NodeId::follower(node.shard));
         Store::transfer(&from.dir, &follower, &identity).map_err(store_error)?;
     }
@@ -233,12 +238,17 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     // The address book knows the peers of genesis.
     for (seat, peer) in from.peer_book.all() {
         let key = |committee: &Committee| committee.keys(seat.replica).map(|keys| keys.ed25519);
-        if from.roster.of(seat.shard).is_some_and(|known| key(known.newest()) != key(known.at(Epoch(0)))) {
+        if from
+            .roster
+            .of(seat.shard)
+            .is_some_and(|known| key(known.newest()) != key(known.at(Epoch(0))))
+        {
             from.peer_book.unbind(&peer);
         }
     }
     let ledger_error = |source| StartError::Ledger { node, dir: from.dir.clone(), source };
-    // An unreadable record looks like a missing one. So check for read errors before using the result.
+    // An unreadable record looks like a missing one. So check for read errors before using the
+    // result.
     let readable = |disk: &Disk| disk.failure().map_or(Ok(()), |source| Err(store_error(source)));
     let opened = ShardLedger::open(node.shard, &disk);
     readable(&disk)?;
@@ -256,13 +266,19 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         }
         Err(source) => return Err(ledger_error(source)),
     };
-    let checked = if lacks_state(&from.genesis, &ledger) { Ok(()) } else { check_root(&from, &ledger, &disk) };
+    let checked = if lacks_state(&from.genesis, &ledger) {
+        Ok(())
+    } else {
+        check_root(&from, &ledger, &disk)
+    };
     readable(&disk)?;
     checked?;
     if !node.is_follower() {
-        // This is recorded for each key, because a store can be older than its use by a key: it may be imported, or be a follower's.
+        // This is recorded for each key, because a store can be older than its use by a key: it may
+        // be imported, or be a follower's.
         let since_us = if from.is_first_start { 0 } else { from.clock.now().max(1) };
-        let keys = std::iter::once(&from.secrets).chain(&from.next_secrets).map(ReplicaSecrets::key);
+        let keys =
+            std::iter::once(&from.secrets).chain(&from.next_secrets).map(ReplicaSecrets::key);
         let new = keys.filter(|key| stored::held_since(&disk, key).is_none());
         let rows: Vec<_> = new.map(|key| stored::put_held_since(&key, since_us)).collect();
         readable(&disk)?;
@@ -270,20 +286,23 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         disk.commit(Durability::Synced).map_err(store_error)?;
     }
     let config = Config { node, network: from.network.clone(), params: from.params.clone() };
-    let replica = Replica::recover(config, Box::new(from.secrets.clone()), ledger, &disk, from.clock.now())
-        .ok_or(StartError::NoSuchReplica(node))?;
+    let replica =
+        Replica::recover(config, Box::new(from.secrets.clone()), ledger, &disk, from.clock.now())
+            .ok_or(StartError::NoSuchReplica(node))?;
     readable(&disk)?;
     let past = open_past(&from, store.clone())?;
     Ok(Opened { from, store, replica, past })
 }
 
-/// The state in which the shard starts, if the network continues another one. Only the seats of the genesis need that file. Any other node
-/// starts without it, and fetches a state from its peers.
+/// The state in which the shard starts, if the network continues another one. Only the seats of the
+/// genesis need that file. Any other node starts without it, and fetches a state from its peers.
 fn start_state(from: &StartReplica) -> Result<Option<ShardLedger>, StartError> {
     let StartReplica { node, genesis, .. } = from;
     let path = from.genesis_dir.join(restart::start_path(node.shard));
-    let is_founder =
-        from.network.committee(node.shard).is_some_and(|first| first.seats(node.replica, &from.secrets.key()));
+    let is_founder = from
+        .network
+        .committee(node.shard)
+        .is_some_and(|first| first.seats(node.replica, &from.secrets.key()));
     let is_wanted = genesis.predecessor.is_some() && (is_founder || path.exists());
     Ok(is_wanted.then(|| restart::read_start(&path, genesis, node.shard)).transpose()?)
 }
@@ -296,14 +315,21 @@ fn lacks_state(genesis: &Genesis, ledger: &ShardLedger) -> bool {
 }
 
 fn open_past(from: &StartReplica, store: Arc<Store>) -> Result<Past, StartError> {
-    let trust = Arc::new(Trust::new(&from.network, from.node.shard).ok_or(StartError::NoSuchReplica(from.node))?);
-    let Some(ArchiveSettings { dir, is_prompt, .. }) = &from.archive else { return Ok(Past::new(store, trust, None)) };
+    let trust = Arc::new(
+        Trust::new(&from.network, from.node.shard).ok_or(StartError::NoSuchReplica(from.node))?,
+    );
+    let Some(ArchiveSettings { dir, is_prompt, .. }) = &from.archive else {
+        return Ok(Past::new(store, trust, None));
+    };
     let folder = Folder::open(dir, from.genesis.clone(), trust.clone())?;
     let listing = folder.listing();
     if listing.start <= 1 && listing.checkpoints.is_empty() {
         // Without the file, the archive proves balances only from its first checkpoint on.
         if let Ok(Some(start)) = start_state(from) {
-            Balances::save_start(&folder, &start.accounts_at(Epoch(0)).map(|kept| kept.accounts).unwrap_or_default())?;
+            Balances::save_start(
+                &folder,
+                &start.accounts_at(Epoch(0)).map(|kept| kept.accounts).unwrap_or_default(),
+            )?;
         }
     }
     drop(listing);
@@ -318,12 +344,19 @@ fn check_root(from: &StartReplica, ledger: &ShardLedger, disk: &Disk) -> Result<
     use smt_consensus::Ledger as _;
     let (node, epoch, got) = (from.node, ledger.epoch(), ledger.state_root());
     let header = if epoch.0 == 0 {
-        usize::try_from(node.shard.index()).ok().and_then(|i| from.network.genesis_headers.get(i)).map(|h| h.state)
+        usize::try_from(node.shard.index())
+            .ok()
+            .and_then(|i| from.network.genesis_headers.get(i))
+            .map(|h| h.state)
     } else {
         stored::own_header(disk, epoch).map(|stored| stored.header.state)
     };
     let want = header.unwrap_or(Digest::ZERO);
-    if got == want { Ok(()) } else { Err(StartError::Root { node, dir: from.dir.clone(), epoch: epoch.0, got, want }) }
+    if got == want {
+        Ok(())
+    } else {
+        Err(StartError::Root { node, dir: from.dir.clone(), epoch: epoch.0, got, want })
+    }
 }
 
 /// A running replica.
@@ -348,9 +381,10 @@ pub async fn start(
     let Opened { from, store, replica, past } = opened;
     let (node, committee) = (replica.me(), replica.committee().clone());
     let lacks_state = lacks_state(&from.genesis, replica.ledger());
-    let keypair =
-        keypair_from_seed(&mut from.secrets.identity_seed()).map_err(|source| StartError::Swarm { node, source })?;
-    let guests = if from.genesis.is_closed() { Guests::Only(from.admitted.clone()) } else { Guests::Anyone };
+    let keypair = keypair_from_seed(&mut from.secrets.identity_seed())
+        .map_err(|source| StartError::Swarm { node, source })?;
+    let guests =
+        if from.genesis.is_closed() { Guests::Only(from.admitted.clone()) } else { Guests::Anyone };
     let authenticator = Authenticator::new(
         node,
         Box::new(from.secrets.clone()),
@@ -361,7 +395,10 @@ pub async fn start(
     .sharing(from.roster.clone())
     .serving(guests.clone())
     .trusting(from.bootnodes.clone());
-    let network = NetworkTag { newest: from.wire_version_max, ..peers::tag(from.network.id, from.genesis_hash) };
+    let network = NetworkTag {
+        newest: from.wire_version_max,
+        ..peers::tag(from.network.id, from.genesis_hash)
+    };
     let above = (0..node.shard.level()).filter_map(|level| node.shard.prefix(level));
     let topics: Vec<String> = above.map(|triangle| hierarchy::topic(&triangle)).collect();
     let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
@@ -380,7 +417,8 @@ pub async fn start(
     let mut secret = [0; 32];
     getrandom::fill(&mut secret).map_err(StartError::Random)?;
     let checker = SignatureCache::new(CachedChecker::default(), secret);
-    let gate = Gate::new(node, from.network.clone(), Arc::new(checker)).ok_or(StartError::NoSuchReplica(node))?;
+    let gate = Gate::new(node, from.network.clone(), Arc::new(checker))
+        .ok_or(StartError::NoSuchReplica(node))?;
     let gate = gate.sharing(from.roster.clone());
     let (jobs, queue) = sync_channel(JOBS_MAX);
     let events = Arc::new(Events::default());
@@ -396,13 +434,21 @@ pub async fn start(
     };
     let syncing = Some("asking how far the shard is".to_owned());
     let disk_reserve_bytes = u64::from(from.disk_reserve_mib) << 20;
-    let status = Status { epoch: replica.decided().0, not_voting, syncing, disk_reserve_bytes, ..Status::default() };
+    let status = Status {
+        epoch: replica.decided().0,
+        not_voting,
+        syncing,
+        disk_reserve_bytes,
+        ..Status::default()
+    };
     let status = Arc::new(Mutex::new(status));
     let gauges = Arc::new(Gauges::start());
     gauges.beat(from.clock.now(), replica.behind(), replica.cut_time_us());
-    let (objects, live_objects) = tokio::sync::watch::channel(replica.ledger().live_objects().clone());
-    let payments = Payments::start(node, gate.clone(), from.params.hold_max, jobs.clone(), Job::Submit)
-        .map_err(|source| StartError::Thread { node, source })?;
+    let (objects, live_objects) =
+        tokio::sync::watch::channel(replica.ledger().live_objects().clone());
+    let payments =
+        Payments::start(node, gate.clone(), from.params.hold_max, jobs.clone(), Job::Submit)
+            .map_err(|source| StartError::Thread { node, source })?;
     let checking = gate.clone();
     let verify = move |calls| operations::check(&checking, calls).map(Job::Operate);
     let operations = Batcher::start(format!("objects {node}"), jobs.clone(), verify)
@@ -436,13 +482,18 @@ pub async fn start(
     let (queries, asks) = mpsc::channel(follower::WAITING_MAX);
     // Weak, because the core ends when its last handle is gone.
     let to_core = Arc::downgrade(&handle);
-    let hand_on =
-        move |job| to_core.upgrade().map(|handle| handle.jobs.clone()).is_some_and(|jobs| jobs.send(job).is_ok());
+    let hand_on = move |job| {
+        to_core
+            .upgrade()
+            .map(|handle| handle.jobs.clone())
+            .is_some_and(|jobs| jobs.send(job).is_ok())
+    };
     let programs = Programs::start(node, gauges.clone(), events.recent.clone(), hand_on)
         .map_err(|source| StartError::Thread { node, source })?;
     let core = Core {
         replica,
-        indexer: Indexer::start(node, store.clone()).map_err(|source| StartError::Thread { node, source })?,
+        indexer: Indexer::start(node, store.clone())
+            .map_err(|source| StartError::Thread { node, source })?,
         programs,
         disk: Disk::new(store),
         jobs: queue,
@@ -468,7 +519,11 @@ pub async fn start(
         questions: Vec::new(),
         sync_requests: Vec::new(),
         state_server: StateServer::default(),
-        config: Config { node: from.node, network: from.network.clone(), params: from.params.clone() },
+        config: Config {
+            node: from.node,
+            network: from.network.clone(),
+            params: from.params.clone(),
+        },
         secrets: from.secrets.clone(),
         adoption: None,
         lacks_state,
@@ -481,13 +536,28 @@ pub async fn start(
     // Before any connection is told.
     let contacts = handle.contacts();
     let mut tasks = vec![tokio::spawn(
-        HandOvers { handle: handle.clone(), peer_book: from.peer_book.clone(), contacts, ahead: to_ask }.run(),
+        HandOvers {
+            handle: handle.clone(),
+            peer_book: from.peer_book.clone(),
+            contacts,
+            ahead: to_ask,
+        }
+        .run(),
     )];
     tasks.push(tokio::spawn(handle.visits.clone().run()));
     let answerer = answer(&handle);
-    tokio::spawn(ingress::run(handle.clone(), swarm_events, from.peer_book.clone(), guests, from.clock, answerer));
+    tokio::spawn(ingress::run(
+        handle.clone(),
+        swarm_events,
+        from.peer_book.clone(),
+        guests,
+        from.clock,
+        answerer,
+    ));
     if is_follower {
-        tokio::spawn(Follower { handle: handle.clone(), peer_book: from.peer_book.clone(), asks }.run());
+        tokio::spawn(
+            Follower { handle: handle.clone(), peer_book: from.peer_book.clone(), asks }.run(),
+        );
     }
     let (clock, epoch_us) = (from.clock, from.params.epoch_us);
     tasks.push(tokio::spawn(
@@ -499,12 +569,20 @@ pub async fn start(
     if !is_follower {
         let (clock, params) = (from.clock, folding::Params::new(from.params.epoch_us));
         let signer = Box::new(from.secrets.clone());
-        let hierarchy = Hierarchy::new(node, from.network.clone(), signer, params, clock.now()).in_committee(committee);
+        let hierarchy = Hierarchy::new(node, from.network.clone(), signer, params, clock.now())
+            .in_committee(committee);
         let (handle, peer_book) = (handle.clone(), from.peer_book.clone());
-        tasks.push(tokio::spawn(Folding { handle, peer_book, hierarchy, clock, inbox: to_fold }.run()));
+        tasks.push(tokio::spawn(
+            Folding { handle, peer_book, hierarchy, clock, inbox: to_fold }.run(),
+        ));
     }
-    let fetch =
-        Fetch { handle: handle.clone(), peer_book: from.peer_book, dir: from.dir, network: from.network, lacks_state };
+    let fetch = Fetch {
+        handle: handle.clone(),
+        peer_book: from.peer_book,
+        dir: from.dir,
+        network: from.network,
+        lacks_state,
+    };
     tasks.push(tokio::spawn(fetch.run()));
     Ok(Started { handle, thread, tasks })
 }

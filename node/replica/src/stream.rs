@@ -1,10 +1,13 @@
-//! The stream of decided cuts, by which a follower keeps up with its shard and a late replica catches up.
+//! The stream of decided cuts, by which a follower keeps up with its shard and a late replica
+//! catches up.
 //!
-//! A request names the next cut, and the answer has as many cuts as fit, each with everything that is needed to execute it. A replica holds
-//! the request while it has nothing new. The next request leaves before the answer is executed, so no cut waits for a round trip.
+//! A request names the next cut, and the answer has as many cuts as fit, each with everything that
+//! is needed to execute it. A replica holds the request while it has nothing new. The next request
+//! leaves before the answer is executed, so no cut waits for a round trip.
 //!
-//! The cuts are ordinary messages, which are verified as usual. If a source leaves something out, the core requests it as after any loss. A
-//! source is kept only while its cuts are fresh or bring this node nearer, so a faulty one cannot hold it back.
+//! The cuts are ordinary messages, which are verified as usual. If a source leaves something out,
+//! the core requests it as after any loss. A source is kept only while its cuts are fresh or bring
+//! this node nearer, so a faulty one cannot hold it back.
 
 use crate::handle::ReplicaHandle;
 use crate::ingress;
@@ -34,24 +37,36 @@ const CUTS_MAX: usize = 64;
 /// The time limit for an answer, and for executing a cut whose messages have all arrived.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// The time between two looks at whether the stream is needed, and the pause after an answer that was of no use.
+/// The time between two looks at whether the stream is needed, and the pause after an answer that
+/// was of no use.
 const IDLE: Duration = Duration::from_millis(100);
 
-/// The time between two looks at whether a cut has been executed. The core needs as long after a cut to forget its batches.
+/// The time between two looks at whether a cut has been executed. The core needs as long after a
+/// cut to forget its batches.
 const EXECUTING: Duration = Duration::from_millis(3);
 
-/// For so long after the stream has delivered, the core's own requests for cuts and their parts are dropped, because they are on their way.
+/// For so long after the stream has delivered, the core's own requests for cuts and their parts are
+/// dropped, because they are on their way.
 const QUIET_US: u64 = 500_000;
 
 /// A replica that misses a single cut gets it faster by the core's own requests.
 const BEHIND_MIN: u64 = 2;
 
-/// The cuts from a position on, as far as this store has them and they fit into one answer. If there are more, the answer ends with the
-/// newest header, which tells the requester how far behind it is.
-pub fn answer(reader: &dyn Reader, here: ShardAddress, decided: Epoch, (first, skip): Position) -> Answer {
+/// The cuts from a position on, as far as this store has them and they fit into one answer. If
+/// there are more, the answer ends with the newest header, which tells the requester how far behind
+/// it is.
+pub fn answer(
+    reader: &dyn Reader,
+    here: ShardAddress,
+    decided: Epoch,
+    (first, skip): Position,
+) -> Answer {
     let (mut parts, mut bytes, mut skip) = (Vec::new(), 0usize, skip);
     for epoch in (first.0..=decided.0).map(Epoch).take(CUTS_MAX) {
-        let Some(mut all) = follow::cut(reader, here, epoch, skip as usize).map(Iterator::peekable) else { break };
+        let Some(mut all) = follow::cut(reader, here, epoch, skip as usize).map(Iterator::peekable)
+        else {
+            break;
+        };
         let mut messages = Vec::new();
         while let Some(message) = all.next_if(|_| bytes < ANSWER_BYTES) {
             bytes = bytes.saturating_add(borsh::object_length(&message).unwrap_or(0));
@@ -64,8 +79,10 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, decided: Epoch, (first, s
         }
     }
     let has_more = first.0.saturating_add(parts.len() as u64) <= decided.0;
-    let newest =
-        (0..=decided.0).rev().take(2).find_map(|epoch| stored::header(reader, here, Epoch(epoch)).filter(|_| has_more));
+    let newest = (0..=decided.0)
+        .rev()
+        .take(2)
+        .find_map(|epoch| stored::header(reader, here, Epoch(epoch)).filter(|_| has_more));
     Answer::Cuts(parts, newest.map(Box::new))
 }
 
@@ -73,7 +90,9 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, decided: Epoch, (first, s
 fn after(from: Position, parts: &[CutPart]) -> Position {
     parts.iter().fold(from, |(epoch, skip), part| match part.is_last {
         true => (Epoch(epoch.0.saturating_add(1)), 0),
-        false => (epoch, skip.saturating_add(u32::try_from(part.messages.len()).unwrap_or(u32::MAX))),
+        false => {
+            (epoch, skip.saturating_add(u32::try_from(part.messages.len()).unwrap_or(u32::MAX)))
+        }
     })
 }
 
@@ -107,7 +126,8 @@ impl Stream {
                 tokio::time::sleep(IDLE).await;
                 continue;
             };
-            // A cut may be larger than an answer, so the next source continues where the last one has stopped.
+            // A cut may be larger than an answer, so the next source continues where the last one
+            // has stopped.
             let from = position.filter(|(epoch, _): &Position| *epoch == next.0).unwrap_or(next);
             (source, position) = (replica.0, self.follow(self.request(replica, from)).await);
             if position.is_none_or(|reached| reached == from) {
@@ -142,13 +162,18 @@ impl Stream {
     fn request(&self, source: (NodeId, PeerId), from: Position) -> Request {
         let swarm = self.handle.swarm().clone();
         let answer = tokio::spawn(async move {
-            let answer = swarm.request_when_free(source.1, Ask::Cuts(from).encode(), IDLE, PATIENCE).await;
-            Answer::decode(&answer.inspect_err(|error| debug!(node = %source.0, %error, "no cuts")).ok()?).ok()
+            let answer =
+                swarm.request_when_free(source.1, Ask::Cuts(from).encode(), IDLE, PATIENCE).await;
+            Answer::decode(
+                &answer.inspect_err(|error| debug!(node = %source.0, %error, "no cuts")).ok()?,
+            )
+            .ok()
         });
         Request { source, from, answer }
     }
 
-    /// Takes cuts from one source for as long as it serves well. Returns the position that it has reached, unless it has sent something wrong.
+    /// Takes cuts from one source for as long as it serves well. Returns the position that it has
+    /// reached, unless it has sent something wrong.
     async fn follow(&self, mut request: Request) -> Option<Position> {
         loop {
             let (began, before) = (Instant::now(), self.decided());
@@ -157,7 +182,8 @@ impl Stream {
             if parts.is_empty() {
                 self.hand(source, Vec::from_iter(newest.map(Message::Header))).await?;
                 // An honest replica with nothing new has held the request.
-                if began.elapsed().saturating_mul(2) < HOLD || !self.is_fresh() || !self.is_needed() {
+                if began.elapsed().saturating_mul(2) < HOLD || !self.is_fresh() || !self.is_needed()
+                {
                     return Some(from);
                 }
                 request = self.request(source, from);
@@ -168,7 +194,10 @@ impl Stream {
             let gained_us = self.decided().saturating_sub(before).saturating_mul(self.epoch_us);
             let is_gaining = u128::from(gained_us) >= began.elapsed().as_micros().saturating_mul(2);
             let is_useful = self.decided() > before && (self.is_fresh() || is_gaining);
-            if !is_useful || !self.is_needed() || request.from.0.0 <= self.decided().saturating_sub(BEHIND_MIN) {
+            if !is_useful
+                || !self.is_needed()
+                || request.from.0.0 <= self.decided().saturating_sub(BEHIND_MIN)
+            {
                 return Some(request.from);
             }
         }
@@ -179,10 +208,12 @@ impl Stream {
         let ahead_us = self.handle.clock().ahead_us.unwrap_or(0);
         let now_us = self.clock.now().saturating_add_signed(ahead_us.saturating_neg());
         let age_max_us = self.epoch_us.saturating_mul(2).saturating_add(1_000_000);
-        now_us.saturating_sub(self.handle.pulse().cut_us) <= age_max_us && self.handle.pulse().idle_us() <= age_max_us
+        now_us.saturating_sub(self.handle.pulse().cut_us) <= age_max_us
+            && self.handle.pulse().idle_us() <= age_max_us
     }
 
-    /// Hands the cuts of an answer to the core, each once the one before has been executed. Returns `None` if that fails.
+    /// Hands the cuts of an answer to the core, each once the one before has been executed. Returns
+    /// `None` if that fails.
     async fn execute(
         &self,
         source: (NodeId, PeerId),
@@ -224,10 +255,11 @@ impl Stream {
         }
     }
 
-    /// Verifies messages, and hands them to the core as one job, so that it does not request what is among them. Returns `None` if one is
-    /// invalid or of an unknown committee.
+    /// Verifies messages, and hands them to the core as one job, so that it does not request what
+    /// is among them. Returns `None` if one is invalid or of an unknown committee.
     async fn hand(&self, (node, peer): (NodeId, PeerId), messages: Vec<Message>) -> Option<()> {
-        let (mut valid, mut messages) = (Vec::new(), messages.into_iter().map(|message| (node, message)).peekable());
+        let (mut valid, mut messages) =
+            (Vec::new(), messages.into_iter().map(|message| (node, message)).peekable());
         while messages.peek().is_some() {
             let group = messages.by_ref().take(ingress::GROUP_MAX).collect();
             let (taken, checked) = ingress::check_all(&self.handle, group).await?;
@@ -239,6 +271,10 @@ impl Stream {
             }
             valid.extend(checked);
         }
-        if valid.is_empty() { Some(()) } else { self.handle.hand_on(Job::Messages(valid, None)).await.ok() }
+        if valid.is_empty() {
+            Some(())
+        } else {
+            self.handle.hand_on(Job::Messages(valid, None)).await.ok()
+        }
     }
 }

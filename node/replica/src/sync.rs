@@ -1,4 +1,5 @@
-//! State sync: a replica that is new or was offline for long fetches the state of a later cut and continues from there.
+//! State sync: a replica that is new or was offline for long fetches the state of a later cut and
+//! continues from there.
 //!
 //! | module | does |
 //! | --- | --- |
@@ -10,9 +11,10 @@
 //! | [`state`] | reads a complete file, and writes its state to a store |
 //! | [`search`] | fetches a state into a file |
 //!
-//! All data is verified against a header signed by a quorum of the shard's committee before it is kept ([`smt_ledger::snapshot`]), so it may
-//! come from anybody. Afterwards the replica catches up with the later cuts as after a short absence, and asks its
-//! peers whether it may vote. A snapshot never includes votes.
+//! All data is verified against a header signed by a quorum of the shard's committee before it is
+//! kept ([`smt_ledger::snapshot`]), so it may come from anybody. Afterwards the replica catches up
+//! with the later cuts as after a short absence, and asks its peers whether it may vote. A snapshot
+//! never includes votes.
 
 pub mod file;
 pub(crate) mod lease;

@@ -1,10 +1,12 @@
 //! The one way by which the outcome of a payment returns to a waiting client.
 //!
-//! A call opens a [`Watch`] *before* it submits or looks up its payments, so it cannot miss a stage. The core's thread records in the
-//! watch how each payment starts ([`Ticket`]) and each stage that it reaches ([`events`](crate::events)). The call is woken once: when all
-//! its payments have reached the wanted stage or have failed, or at its deadline.
+//! A call opens a [`Watch`] *before* it submits or looks up its payments, so it cannot miss a
+//! stage. The core's thread records in the watch how each payment starts ([`Ticket`]) and each
+//! stage that it reaches ([`events`](crate::events)). The call is woken once: when all its payments
+//! have reached the wanted stage or have failed, or at its deadline.
 //!
-//! A watch has one entry for each payment and ends with its call, so the endpoint's limits bound the table.
+//! A watch has one entry for each payment and ends with its call, so the endpoint's limits bound
+//! the table.
 
 use smt_api::stage::{Stage, rank};
 use smt_consensus::{ROOM_MIN, Reject};
@@ -52,7 +54,8 @@ pub enum SubmitError {
     Signature,
     /// Too many payments are waiting.
     #[error(
-        "this replica's queue is full (payments of a quarter of a second, at least {ROOM_MIN}): send the same bytes again in a moment, or to another replica"
+        "this replica's queue is full (payments of a quarter of a second, at least {ROOM_MIN}): \
+         send the same bytes again in a moment, or to another replica"
     )]
     Busy,
     /// The replica is paused for lack of disk space.
@@ -109,20 +112,30 @@ fn update(calls: &mut HashMap<u64, Call>, number: u64, change: impl FnOnce(&mut 
 
 impl Watches {
     /// Watches payments until they reach `wanted`.
-    pub fn open(self: &Arc<Self>, ids: impl ExactSizeIterator<Item = PaymentId>, wanted: Stage) -> (Watch, Ticket) {
+    pub fn open(
+        self: &Arc<Self>,
+        ids: impl ExactSizeIterator<Item = PaymentId>,
+        wanted: Stage,
+    ) -> (Watch, Ticket) {
         let (reply, answer) = oneshot::channel();
         let payments = vec![Ok(Stage::Received.into()); ids.len()];
         // The ticket alone answers a call that waits for `received`.
-        let ids: Vec<PaymentId> = if wanted == Stage::Received { Vec::new() } else { ids.collect() };
+        let ids: Vec<PaymentId> =
+            if wanted == Stage::Received { Vec::new() } else { ids.collect() };
         let number = self.with_table(|table| {
             table.next = table.next.wrapping_add(1);
-            table.calls.insert(table.next, Call { wanted, payments, open: None, is_late: false, reply });
+            table
+                .calls
+                .insert(table.next, Call { wanted, payments, open: None, is_late: false, reply });
             for (index, id) in ids.iter().enumerate() {
                 table.watchers.entry(*id).or_default().push((table.next, index));
             }
             table.next
         });
-        (Watch { watches: self.clone(), number, ids, answer }, Ticket { watches: Some(self.clone()), number })
+        (
+            Watch { watches: self.clone(), number, ids, answer },
+            Ticket { watches: Some(self.clone()), number },
+        )
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -139,10 +152,16 @@ impl Watches {
 
     /// Records that the replica has abandoned a payment.
     pub(crate) fn gave_up(&self, id: PaymentId, reject: &Reject) {
-        self.record([(id, reject)].into_iter(), |before, reject| Err(Failure::GaveUp(before.stage, reject.clone())));
+        self.record([(id, reject)].into_iter(), |before, reject| {
+            Err(Failure::GaveUp(before.stage, reject.clone()))
+        });
     }
 
-    fn record<T: Copy>(&self, events: impl Iterator<Item = (PaymentId, T)>, step: impl Fn(Reached, T) -> Progress) {
+    fn record<T: Copy>(
+        &self,
+        events: impl Iterator<Item = (PaymentId, T)>,
+        step: impl Fn(Reached, T) -> Progress,
+    ) {
         if self.is_empty() {
             return;
         }
@@ -180,13 +199,15 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// Waits until all payments have reached the wanted stage or failed, and returns their progress in order. After `deadline`, it waits
-    /// only for the ticket. Returns `None` if that is dropped unused.
+    /// Waits until all payments have reached the wanted stage or failed, and returns their progress
+    /// in order. After `deadline`, it waits only for the ticket. Returns `None` if that is dropped
+    /// unused.
     pub async fn wait(mut self, deadline: Instant) -> Option<Vec<Progress>> {
         if let Ok(answer) = timeout_at(deadline, &mut self.answer).await {
             return answer.ok();
         }
-        self.watches.with_table(|table| update(&mut table.calls, self.number, |call| call.is_late = true));
+        self.watches
+            .with_table(|table| update(&mut table.calls, self.number, |call| call.is_late = true));
         (&mut self.answer).await.ok()
     }
 }
@@ -206,8 +227,8 @@ impl Drop for Watch {
     }
 }
 
-/// Reports to a watch where its payments start. It travels with submitted payments, so if a core that stops or replaces its state drops
-/// them, the watch ends too.
+/// Reports to a watch where its payments start. It travels with submitted payments, so if a core
+/// that stops or replaces its state drops them, the watch ends too.
 #[derive(Debug)]
 pub struct Ticket {
     /// `None` once it is used.
@@ -228,7 +249,9 @@ impl Ticket {
                     *progress = start;
                 }
             }
-            call.open = Some(call.payments.iter().filter_map(|progress| pending(progress, call.wanted)).count());
+            call.open = Some(
+                call.payments.iter().filter_map(|progress| pending(progress, call.wanted)).count(),
+            );
         };
         watches.with_table(|table| update(&mut table.calls, self.number, start));
     }
@@ -264,14 +287,25 @@ mod tests {
         let mut answer = Box::pin(watch.wait(Instant::now() + Duration::from_secs(60)));
         // The first is final before its start is reported, and the second was resubmitted.
         watches.reached([(id(0), Final.into())].into_iter());
-        let starts = [at(Received), at(Snapshotted), Err(SubmitError::Busy), at(Certified), at(Received), at(Received)];
+        let starts = [
+            at(Received),
+            at(Snapshotted),
+            Err(SubmitError::Busy),
+            at(Certified),
+            at(Received),
+            at(Received),
+        ];
         ticket.start(starts.into_iter());
         watches.gave_up(id(3), &lost);
         watches.reached([(id(0), Snapshotted.into()), (id(4), Certified.into())].into_iter());
         assert_eq!((&mut answer).now_or_never(), None);
         watches.reached([(id(4), Final.into())].into_iter());
-        let (refused, gave_up) = (Err(Failure::Refused(SubmitError::Busy)), Err(Failure::GaveUp(Certified, lost)));
-        assert_eq!(answer.await, Some(vec![at(Final), at(Snapshotted), refused, gave_up, at(Final), at(Final)]));
+        let (refused, gave_up) =
+            (Err(Failure::Refused(SubmitError::Busy)), Err(Failure::GaveUp(Certified, lost)));
+        assert_eq!(
+            answer.await,
+            Some(vec![at(Final), at(Snapshotted), refused, gave_up, at(Final), at(Final)])
+        );
         assert!(watches.is_empty());
     }
 

@@ -1,7 +1,9 @@
-//! The one place where clients are charged, for the memory that the node holds for them and for the time that it spends on them.
+//! The one place where clients are charged, for the memory that the node holds for them and for the
+//! time that it spends on them.
 //!
-//! Every limit holds for a client's address and for the [networks](client_networks) around it. Memory is taken from a [`Share`] before it
-//! is used. CPU time is measured, and goes to one of three [`Budget`]s, so that no kind of work starves a client's other kinds:
+//! Every limit holds for a client's address and for the [networks](client_networks) around it.
+//! Memory is taken from a [`Share`] before it is used. CPU time is measured, and goes to one of
+//! three [`Budget`]s, so that no kind of work starves a client's other kinds:
 //!
 //! | budget | pays for | when it is overdrawn |
 //! | --- | --- | --- |
@@ -9,7 +11,8 @@
 //! | connections | reading, parsing, answering and writing, including all errors | the connections pause |
 //! | subscriptions | looking for news, and running watched getters | the subscriptions pause |
 //!
-//! A budget is checked before each piece of work, so a client overdraws it by little more than one piece for each thread.
+//! A budget is checked before each piece of work, so a client overdraws it by little more than one
+//! piece for each thread.
 
 mod places;
 mod rate;
@@ -36,13 +39,15 @@ use tokio::time::{Sleep, sleep};
 /// The CPU time that a unit of the rate limit stands for: about what a query takes.
 const UNIT: Duration = Duration::from_micros(50);
 
-/// Shortest pause of a task whose budget is overdrawn. Waking many tasks more often would itself take the time that the pause saves.
+/// Shortest pause of a task whose budget is overdrawn. Waking many tasks more often would itself
+/// take the time that the pause saves.
 const PAUSE_MIN: Duration = Duration::from_millis(250);
 
 /// A node that forwards calls gets as large a share as so many clients, like an IPv6 site.
 const NODE_CLIENTS: u32 = 4;
 
-/// Stands for a client, for a network around it, or for a node that forwards its calls. Other nodes cannot tell which address it is.
+/// Stands for a client, for a network around it, or for a node that forwards its calls. Other nodes
+/// cannot tell which address it is.
 pub(crate) type Party = u64;
 
 /// The party of a network or a node.
@@ -70,18 +75,26 @@ pub(crate) struct Clients {
 
 impl Clients {
     pub(crate) fn new(config: &RpcConfig) -> Arc<Clients> {
-        let limit =
-            |per_s, burst_ms: u32| RateLimit::new(UNIT.saturating_mul(per_s), Duration::from_millis(burst_ms.into()));
+        let limit = |per_s, burst_ms: u32| {
+            RateLimit::new(UNIT.saturating_mul(per_s), Duration::from_millis(burst_ms.into()))
+        };
         // An operator who allows few calls does not want each of them to be slow.
         let usual = RpcConfig::default();
         let time = || limit(config.rate_per_s.max(usual.rate_per_s), usual.rate_burst_ms);
-        let budgets = (config.rate_per_s > 0).then(|| [limit(config.rate_per_s, config.rate_burst_ms), time(), time()]);
+        let budgets = (config.rate_per_s > 0)
+            .then(|| [limit(config.rate_per_s, config.rate_burst_ms), time(), time()]);
         let memory = Memory::new(config.memory_bytes_max, config.connections_max);
         Arc::new(Clients { memory, budgets, charged: Stopwatch::default() })
     }
 
-    /// The client at `ip`, on the connection with the memory account `connection`. A free client has no limits by address.
-    pub(crate) fn client(self: &Arc<Self>, ip: IpAddr, is_free: bool, connection: &Share) -> Client {
+    /// The client at `ip`, on the connection with the memory account `connection`. A free client
+    /// has no limits by address.
+    pub(crate) fn client(
+        self: &Arc<Self>,
+        ip: IpAddr,
+        is_free: bool,
+        connection: &Share,
+    ) -> Client {
         let memory = if is_free { connection.clone() } else { connection.for_address(ip) };
         Client { ip, is_free, memory, all: self.clone() }
     }
@@ -96,7 +109,8 @@ impl Clients {
 #[derive(Clone, Debug)]
 pub(crate) struct Client {
     pub(crate) ip: IpAddr,
-    /// Clients on this machine and those in `rpc.exempt` are free, so that load tests measure the node. Local proxies are not.
+    /// Clients on this machine and those in `rpc.exempt` are free, so that load tests measure the
+    /// node. Local proxies are not.
     pub(crate) is_free: bool,
     pub(crate) memory: Share,
     all: Arc<Clients>,
@@ -128,10 +142,13 @@ impl Client {
     }
 
     fn check(&self, budget: Budget, tolerated: Duration) -> Result<(), RpcError> {
-        let Some(wait) = self.overdraft(budget).filter(|wait| *wait >= tolerated) else { return Ok(()) };
+        let Some(wait) = self.overdraft(budget).filter(|wait| *wait >= tolerated) else {
+            return Ok(());
+        };
         let ms = wait.as_millis().saturating_add(1);
         let text = format!(
-            "too many calls from {}: try again in {ms} ms. The node's operator can raise rpc.rate_per_s, or add the address to rpc.exempt",
+            "too many calls from {}: try again in {ms} ms. The node's operator can raise \
+             rpc.rate_per_s, or add the address to rpc.exempt",
             self.ip
         );
         Err(RpcError::new(ErrorKind::RateLimited, text).with("retry_after_ms", ms))
@@ -177,7 +194,8 @@ pub(crate) enum Payer {
     #[default]
     Node,
     Client(Client, Budget),
-    /// Another node has forwarded the call. The answer reports the time, and that node charges its client.
+    /// Another node has forwarded the call. The answer reports the time, and that node charges its
+    /// client.
     Peer(Arc<Remote>),
 }
 
@@ -187,20 +205,23 @@ impl Payer {
         if let Payer::Client(client, _) = self { Some(client) } else { None }
     }
 
-    /// The widest network around the client, and the kind of its work. `None` unless the payer is a client with limits.
+    /// The widest network around the client, and the kind of its work. `None` unless the payer is a
+    /// client with limits.
     pub(crate) fn account(&self) -> Option<(IpNet, Budget)> {
         let Payer::Client(Client { ip, is_free: false, .. }, budget) = self else { return None };
         client_networks(*ip).next_back().map(|(widest, _)| (widest, *budget))
     }
 
-    /// The client and the groups that it belongs to, the widest last, each with the number of clients' shares that it gets. There are none for
-    /// a client without limits.
+    /// The client and the groups that it belongs to, the widest last, each with the number of
+    /// clients' shares that it gets. There are none for a client without limits.
     pub(crate) fn parties(&self) -> Vec<(Party, u32)> {
         match self {
             Payer::Client(Client { ip, is_free: false, .. }, _) => {
                 client_networks(*ip).map(|(network, shares)| (party(network), shares)).collect()
             }
-            Payer::Peer(remote) => vec![(party((remote.node, remote.client)), 1), (remote.node, NODE_CLIENTS)],
+            Payer::Peer(remote) => {
+                vec![(party((remote.node, remote.client)), 1), (remote.node, NODE_CLIENTS)]
+            }
             _ => Vec::new(),
         }
     }
@@ -224,10 +245,15 @@ impl Payer {
         if let Payer::Client(client, budget) = self { client.overdraft(*budget) } else { None }
     }
 
-    /// Refuses work that has waited in a queue, if the payer's earlier work has taken far more than it may. A small overdraft is
-    /// tolerated, because the price of this very call may have caused it.
+    /// Refuses work that has waited in a queue, if the payer's earlier work has taken far more than
+    /// it may. A small overdraft is tolerated, because the price of this very call may have caused
+    /// it.
     pub(crate) fn check(&self) -> Result<(), RpcError> {
-        if let Payer::Client(client, budget) = self { client.check(*budget, Duration::from_secs(1)) } else { Ok(()) }
+        if let Payer::Client(client, budget) = self {
+            client.check(*budget, Duration::from_secs(1))
+        } else {
+            Ok(())
+        }
     }
 
     /// Runs `work` on this thread, and charges its time.
@@ -242,7 +268,10 @@ impl Payer {
     }
 
     /// Charges each step of `work`, and pauses it while the budget is overdrawn.
-    pub(crate) fn meter<F: Future + Unpin>(self, mut work: F) -> impl Future<Output = F::Output> + Unpin {
+    pub(crate) fn meter<F: Future + Unpin>(
+        self,
+        mut work: F,
+    ) -> impl Future<Output = F::Output> + Unpin {
         let mut pause: Option<Pin<Box<Sleep>>> = None;
         poll_fn(move |context| {
             loop {
@@ -271,7 +300,9 @@ mod tests {
         let clients = Clients::new(&RpcConfig::default());
         let (limited, free) = (client(&clients, false), client(&clients, true));
         limited.paying(Budget::Subscriptions).spend(Duration::from_secs(9));
-        assert!(limited.paying(Budget::Subscriptions).check().is_err() && limited.pay(20_000).is_ok());
+        assert!(
+            limited.paying(Budget::Subscriptions).check().is_err() && limited.pay(20_000).is_ok()
+        );
         assert_eq!(limited.pay(1).unwrap_err().kind, ErrorKind::RateLimited);
         assert!(limited.paying(Budget::Connections).overdraft().is_none() && free.pay(1).is_ok());
         assert_eq!(clients.charged(), Duration::from_secs(10));
@@ -292,6 +323,9 @@ mod tests {
         let began = Instant::now();
         tokio::time::timeout(Duration::from_millis(600), payer.meter(busy)).await.unwrap_err();
         let spent = clients.charged() - Duration::from_millis(490);
-        assert!(!spent.is_zero() && spent < Duration::from_millis(20) + began.elapsed() / 10, "{spent:?}");
+        assert!(
+            !spent.is_zero() && spent < Duration::from_millis(20) + began.elapsed() / 10,
+            "{spent:?}"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! What follows a request through all services without being passed by hand: who asks, who pays, and until when.
+//! What follows a request through all services without being passed by hand: who asks, who pays,
+//! and until when.
 //!
 //! A task that is spawned has no context, so forgetting one denies access instead of granting it.
 

@@ -38,23 +38,37 @@ pub(crate) fn refusal(refusal: &SubmitError) -> RpcError {
 pub(crate) fn reject(reject: &Reject) -> RpcError {
     let text = reject.to_string();
     match reject {
-        Reject::WrongNetwork { want, .. } => RpcError::new(ErrorKind::WrongNetwork, text).with("network", want),
+        Reject::WrongNetwork { want, .. } => {
+            RpcError::new(ErrorKind::WrongNetwork, text).with("network", want)
+        }
         Reject::WrongShard { .. } => RpcError::new(ErrorKind::Internal, text),
         Reject::Form(error) => (*error).into(),
         Reject::UnknownAccount => RpcError::new(ErrorKind::UnknownAccount, text),
         // What used the seq is not known here: it may have been this payment.
-        Reject::SeqTooLow { next, .. } => RpcError::new(ErrorKind::Pruned, text).with("next_seq", next),
-        Reject::SeqConflict { other, .. } => RpcError::new(ErrorKind::SeqConflict, text).with("other", other),
-        Reject::Void { next, .. } => RpcError::new(ErrorKind::SlotVoid, text).with("next_seq", next),
-        Reject::SeqTooHigh { next, ahead, .. } => {
-            RpcError::new(ErrorKind::SeqTooHigh, text).with("next_seq", next).with("ahead_max", ahead)
+        Reject::SeqTooLow { next, .. } => {
+            RpcError::new(ErrorKind::Pruned, text).with("next_seq", next)
         }
-        Reject::InsufficientFunds { balance, amount, fee } => RpcError::new(ErrorKind::InsufficientFunds, text)
-            .with("balance", balance)
-            .with("amount", amount)
-            .with("fee", fee),
-        Reject::Expired { waiting_for } => RpcError::new(ErrorKind::Expired, text).with("waiting_for", waiting_for),
-        Reject::Overloaded { held } => RpcError::new(ErrorKind::Overloaded, text).with("held", held),
+        Reject::SeqConflict { other, .. } => {
+            RpcError::new(ErrorKind::SeqConflict, text).with("other", other)
+        }
+        Reject::Void { next, .. } => {
+            RpcError::new(ErrorKind::SlotVoid, text).with("next_seq", next)
+        }
+        Reject::SeqTooHigh { next, ahead, .. } => RpcError::new(ErrorKind::SeqTooHigh, text)
+            .with("next_seq", next)
+            .with("ahead_max", ahead),
+        Reject::InsufficientFunds { balance, amount, fee } => {
+            RpcError::new(ErrorKind::InsufficientFunds, text)
+                .with("balance", balance)
+                .with("amount", amount)
+                .with("fee", fee)
+        }
+        Reject::Expired { waiting_for } => {
+            RpcError::new(ErrorKind::Expired, text).with("waiting_for", waiting_for)
+        }
+        Reject::Overloaded { held } => {
+            RpcError::new(ErrorKind::Overloaded, text).with("held", held)
+        }
         Reject::NotVoting(_) => RpcError::new(ErrorKind::ShardUnavailable, text),
         other => RpcError::new(ErrorKind::Internal, other.to_string()),
     }

@@ -5,14 +5,18 @@
 //! | [`Purse::development`] | the replica's account, whose key anybody can derive | only the amount of one payment |
 //! | [`Purse::open`] | an account with a secret key | for each client and day, and for each day; they survive a restart |
 //!
-//! A faucet signs one payment for a request, and enters it in its [`book`] before it leaves the node. It submits that payment until its seq
-//! is used. After signing, it returns no error that invites the client to ask again.
+//! A faucet signs one payment for a request, and enters it in its [`book`] before it leaves the
+//! node. It submits that payment until its seq is used. After signing, it returns no error that
+//! invites the client to ask again.
 //!
-//! A limited faucet runs on a node of its account's shard, usually a follower. So its seq, its balance and the date come from cuts that the
-//! node has verified, and never from an answer of one replica. Its book is durable, so whatever crashes or lies, it signs no seq twice and
-//! pays no more than its limits. It serves only the node's own clients, because a forwarded call would hide who is asking.
+//! A limited faucet runs on a node of its account's shard, usually a follower. So its seq, its
+//! balance and the date come from cuts that the node has verified, and never from an answer of one
+//! replica. Its book is durable, so whatever crashes or lies, it signs no seq twice and pays no
+//! more than its limits. It serves only the node's own clients, because a forwarded call would hide
+//! who is asking.
 //!
-//! A development faucet needs no file. Only its replica uses the account, and a batch is durable before it is sent.
+//! A development faucet needs no file. Only its replica uses the account, and a batch is durable
+//! before it is sent.
 
 mod book;
 pub(crate) mod service;
@@ -88,8 +92,11 @@ impl Purse {
     /// The faucet of a replica of a development network, with the key of its account.
     #[must_use]
     pub fn development(key: SecretKey, genesis: &Genesis) -> Purse {
-        let allowance =
-            Allowance { amount: faucet_default(&genesis.limits), client_daily: FAUCET_MAX, daily: u64::MAX };
+        let allowance = Allowance {
+            amount: faucet_default(&genesis.limits),
+            client_daily: FAUCET_MAX,
+            daily: u64::MAX,
+        };
         Purse { key, allowance, file: None, book: Mutex::default() }
     }
 
@@ -131,7 +138,8 @@ impl Purse {
     ) -> Result<SignedPayment, RpcError> {
         let mut book = lock(&self.book);
         book.settle(cut.next_seq);
-        let payment = Payment::new(genesis.network, self.key.public(), book.next_seq(), payee, amount);
+        let payment =
+            Payment::new(genesis.network, self.key.public(), book.next_seq(), payee, amount);
         payment.check_form(&self.address())?;
         let funds = Funds { balance: cut.balance, fee: genesis.limits.fee() };
         let wish = Wish { client, amount, time_us: cut.time_us };
@@ -146,7 +154,10 @@ impl Purse {
         let bytes = serde_json::to_vec(&next).map_err(io::Error::other);
         if let Err(error) = bytes.and_then(|bytes| durable::replace(file, &bytes)) {
             tracing::error!(%error, file = %file.display(), "cannot write the faucet's book");
-            return Err(RpcError::new(ErrorKind::Internal, "the faucet cannot write its book, so it pays nothing"));
+            return Err(RpcError::new(
+                ErrorKind::Internal,
+                "the faucet cannot write its book, so it pays nothing",
+            ));
         }
         *book = next;
         Ok(signed)

@@ -1,7 +1,8 @@
 //! Tells subscriptions when something has changed, so that none of them polls.
 //!
-//! A shard has two feeds: the keys that its log changes, and the [`Activity`] of its payments and epochs. The local replica publishes both.
-//! For another shard, a node keeps one call per feed open while anybody subscribes, which a replica answers as soon as there is news.
+//! A shard has two feeds: the keys that its log changes, and the [`Activity`] of its payments and
+//! epochs. The local replica publishes both. For another shard, a node keeps one call per feed open
+//! while anybody subscribes, which a replica answers as soon as there is news.
 
 use crate::forwarder::{Forwarder, Request};
 use crate::live::wakeups::{Waiter, Wakeups};
@@ -21,7 +22,8 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-/// After this time a replica answers that there is no news, which shows that it is alive and not behind.
+/// After this time a replica answers that there is no news, which shows that it is alive and not
+/// behind.
 const HEARTBEAT: Duration = Duration::from_secs(2);
 
 /// Pause between two calls for changed keys.
@@ -47,19 +49,27 @@ impl Feeds {
         Feeds { node, forwarder, objects, wakeups: Mutex::default(), activities: Mutex::default() }
     }
 
-    /// Waits for a change of `reads`, in the shard of `object`, after the position `since` of its log.
-    pub(crate) fn await_change(self: &Arc<Self>, object: &Address, since: u64, reads: &ReadSet) -> Waiter {
+    /// Waits for a change of `reads`, in the shard of `object`, after the position `since` of its
+    /// log.
+    pub(crate) fn await_change(
+        self: &Arc<Self>,
+        object: &Address,
+        since: u64,
+        reads: &ReadSet,
+    ) -> Waiter {
         let shard = object.shard(self.node.level());
         let wakeups = lock(&self.wakeups).entry(shard).or_default().clone();
         if !self.node.is_replica_of(shard) {
-            return wakeups
-                .wait(since, reads, || self.node.handle.spawn(self.clone().fetch_changes(shard, wakeups.clone())));
+            return wakeups.wait(since, reads, || {
+                self.node.handle.spawn(self.clone().fetch_changes(shard, wakeups.clone()))
+            });
         }
         // Otherwise changes from before `since` would wake it.
         if let Ok(journal) = self.journal() {
             wakeups.advance(&journal);
         }
-        wakeups.wait(since, reads, || drop(tokio::spawn(self.clone().relay_changes(wakeups.clone()))))
+        wakeups
+            .wait(since, reads, || drop(tokio::spawn(self.clone().relay_changes(wakeups.clone()))))
     }
 
     fn journal(&self) -> Result<Journal, RpcError> {
@@ -84,7 +94,11 @@ impl Feeds {
 
     async fn fetch_changes(self: Arc<Self>, shard: ShardAddress, wakeups: Wakeups) {
         while let Some(mut journal) = wakeups.wanted() {
-            match self.forwarder.ask_shard(shard, &Request::query(CHANGES, &journal.end()).expecting(HEARTBEAT)).await {
+            match self
+                .forwarder
+                .ask_shard(shard, &Request::query(CHANGES, &journal.end()).expecting(HEARTBEAT))
+                .await
+            {
                 Ok(Changes { end, keys: Some(keys) }) if keys.len() <= KEYS_MAX => {
                     journal.push(end, keys.into_iter().map(|key| key.0).collect());
                     wakeups.advance(&journal);
@@ -105,7 +119,9 @@ impl Feeds {
         let journal = self.journal()?;
         let keys = journal.since(known).and_then(|mut all| {
             let keys: BTreeSet<&[u8]> = all.by_ref().take(KEYS_MAX).collect();
-            all.next().is_none().then(|| keys.into_iter().map(|key| HexBytes(key.to_vec())).collect())
+            all.next()
+                .is_none()
+                .then(|| keys.into_iter().map(|key| HexBytes(key.to_vec())).collect())
         });
         Ok(Changes { end: journal.end(), keys })
     }
@@ -134,10 +150,11 @@ impl Feeds {
                     feeds.remove(&shard);
                     return;
                 };
-                // After a failure everything counts as changed, so subscriptions look for themselves and end if the shard is gone.
-                let (payments, headers) = known
-                    .zip(found)
-                    .map_or((true, true), |(old, new)| (old.payments != new.payments, old.headers != new.headers));
+                // After a failure everything counts as changed, so subscriptions look for
+                // themselves and end if the shard is gone.
+                let (payments, headers) = known.zip(found).map_or((true, true), |(old, new)| {
+                    (old.payments != new.payments, old.headers != new.headers)
+                });
                 feed.send_if_modified(|activity| activity.count(payments, headers));
             }
             known = found;
@@ -146,7 +163,10 @@ impl Feeds {
     }
 
     /// Serves the feed of activity to another node.
-    pub(crate) async fn serve_activity(&self, known: Option<Activity>) -> Result<Activity, RpcError> {
+    pub(crate) async fn serve_activity(
+        &self,
+        known: Option<Activity>,
+    ) -> Result<Activity, RpcError> {
         self.node.check_fresh()?;
         let mut feed = self.node.handle.events.activity();
         drop(timeout(HEARTBEAT, feed.wait_for(|now| Some(*now) != known)).await);
@@ -169,7 +189,11 @@ impl Feed {
     /// Returns when a counter has changed since this last returned.
     pub(crate) async fn changed(&mut self, counter: fn(&Activity) -> u64) -> Result<(), RpcError> {
         let seen = counter(&self.seen);
-        self.seen = *self.news.wait_for(|now| counter(now) != seen).await.map_err(|_| Unavailable::Stopped)?;
+        self.seen = *self
+            .news
+            .wait_for(|now| counter(now) != seen)
+            .await
+            .map_err(|_| Unavailable::Stopped)?;
         Ok(())
     }
 }

@@ -1,8 +1,10 @@
 //! Forwards calls to replicas.
 //!
-//! A call is handed over, and its answer comes back later ([`link`]). So a call that waits holds nothing but memory, which is charged to
-//! its client. Each replica gets a call at most once; only clients repeat requests. The replica that was quickest last time is asked first,
-//! and the next one as well if the answer takes more than a few round trips. All of them share the deadline of the client's request.
+//! A call is handed over, and its answer comes back later ([`link`]). So a call that waits holds
+//! nothing but memory, which is charged to its client. Each replica gets a call at most once; only
+//! clients repeat requests. The replica that was quickest last time is asked first, and the next
+//! one as well if the answer takes more than a few round trips. All of them share the deadline of
+//! the client's request.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -42,14 +44,18 @@ use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 use witnesses::Witnesses;
 
-/// Time limit for a query. It is shorter than a request's, so that a silent shard leaves time to ask another one.
+/// Time limit for a query. It is shorter than a request's, so that a silent shard leaves time to
+/// ask another one.
 const QUERY: Duration = Duration::from_secs(3);
 
-/// How long after the deadline an answer is awaited. A replica answers at the deadline with the stage that a payment has reached.
+/// How long after the deadline an answer is awaited. A replica answers at the deadline with the
+/// stage that a payment has reached.
 const GRACE: Duration = Duration::from_secs(2);
 
-/// With these errors a replica declines a call: it has kept nothing of it, and another replica may do better.
-const DECLINED: [ErrorKind; 3] = [ErrorKind::Behind, ErrorKind::Overloaded, ErrorKind::ShardUnavailable];
+/// With these errors a replica declines a call: it has kept nothing of it, and another replica may
+/// do better.
+const DECLINED: [ErrorKind; 3] =
+    [ErrorKind::Behind, ErrorKind::Overloaded, ErrorKind::ShardUnavailable];
 
 /// A call to be forwarded.
 pub(crate) struct Request {
@@ -77,7 +83,8 @@ impl Request {
 
     /// A call that may wait until the deadline of the running request.
     pub(crate) fn waiting(method: &'static str, params: &impl Serialize) -> Request {
-        // Encoding fails only for maps whose keys are no strings, and the replica refuses empty parameters.
+        // Encoding fails only for maps whose keys are no strings, and the replica refuses empty
+        // parameters.
         Request::new(method, serde_json::to_vec(params).unwrap_or_default())
     }
 
@@ -127,28 +134,32 @@ impl Forwarder {
         self.ask_shard(shard, &Request::of::<M>(params)).await
     }
 
-    /// Returns the first well-formed answer of a replica of `shard`. Several replicas may get the call, so that must be harmless.
+    /// Returns the first well-formed answer of a replica of `shard`. Several replicas may get the
+    /// call, so that must be harmless.
     pub(crate) async fn ask_shard<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
         request: &Request,
     ) -> Result<R, RpcError> {
-        self.ask_replicas(shard, request, |answer| serde_json::from_slice(&answer.outcome).ok()).await?
+        self.ask_replicas(shard, request, |answer| serde_json::from_slice(&answer.outcome).ok())
+            .await?
     }
 
-    /// The same for a query about the past, of which replicas keep different parts. It asks until a reply misses nothing, and otherwise
-    /// returns the one that reaches furthest back. `missed` gives the number of early epochs that a reply leaves out.
+    /// The same for a query about the past, of which replicas keep different parts. It asks until a
+    /// reply misses nothing, and otherwise returns the one that reaches furthest back. `missed`
+    /// gives the number of early epochs that a reply leaves out.
     pub(crate) async fn ask_for_longest_past<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
         request: &Request,
         missed: impl Fn(&R) -> u64,
     ) -> Result<R, RpcError> {
-        let is_not_kept =
-            |outcome: &Result<R, RpcError>| matches!(outcome, Err(error) if error.kind == ErrorKind::NotAvailable);
+        let is_not_kept = |outcome: &Result<R, RpcError>| matches!(outcome, Err(error) if error.kind == ErrorKind::NotAvailable);
         let rank = |outcome: &Result<R, RpcError>| match outcome {
             Ok(reply) => (missed(reply), false),
-            Err(error) if error.kind == ErrorKind::Pruned || is_not_kept(outcome) => (u64::MAX, is_not_kept(outcome)),
+            Err(error) if error.kind == ErrorKind::Pruned || is_not_kept(outcome) => {
+                (u64::MAX, is_not_kept(outcome))
+            }
             Err(_) => (0, false),
         };
         let mut outcomes = Vec::new();
@@ -157,14 +168,19 @@ impl Forwarder {
             outcomes.last().filter(|outcome| rank(outcome).0 == 0).map(drop)
         };
         let unanswered = self.ask_replicas(shard, request, take).await.err();
-        // A replica that has not answered may keep what the others lack, and then the client should try again.
+        // A replica that has not answered may keep what the others lack, and then the client should
+        // try again.
         let others = self.committee(shard)?.0.saturating_sub(self.node.is_replica_of(shard).into());
         let have_all_answered = outcomes.len() >= others;
-        let best = outcomes.into_iter().filter(|outcome| have_all_answered || !is_not_kept(outcome)).min_by_key(rank);
+        let best = outcomes
+            .into_iter()
+            .filter(|outcome| have_all_answered || !is_not_kept(outcome))
+            .min_by_key(rank);
         best.or(unanswered.map(Err)).expect("the search has ended with an answer or with an error")
     }
 
-    /// The same for a call that one replica may refuse while another accepts it. So a refusal counts only once all that have the call agree.
+    /// The same for a call that one replica may refuse while another accepts it. So a refusal
+    /// counts only once all that have the call agree.
     pub(crate) async fn offer<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
@@ -173,14 +189,15 @@ impl Forwarder {
     ) -> Result<R, RpcError> {
         let take = |answer: &Answer| {
             let outcome: Result<R, RpcError> = serde_json::from_slice(&answer.outcome).ok()?;
-            let is_open =
-                outcome.as_ref().is_err_and(&is_refusal) && request.holders.fetch_sub(1, Ordering::Relaxed) > 1;
+            let is_open = outcome.as_ref().is_err_and(&is_refusal)
+                && request.holders.fetch_sub(1, Ordering::Relaxed) > 1;
             (!is_open).then_some(outcome)
         };
         self.ask_replicas(shard, request, take).await?
     }
 
-    /// Returns the first answer of a replica of `shard` that passes `check`. One replica's error does not end the search.
+    /// Returns the first answer of a replica of `shard` that passes `check`. One replica's error
+    /// does not end the search.
     pub(crate) async fn forward_checked<M: MethodDef, T>(
         &self,
         shard: ShardAddress,
@@ -190,7 +207,8 @@ impl Forwarder {
         self.ask_witnesses(shard, &Request::of::<M>(params), Enough::Any, check).await?.best(|_| 0)
     }
 
-    /// Asks the replicas of `shard` until `enough` answers have passed `check`, or an honest one must be among those that refuse.
+    /// Asks the replicas of `shard` until `enough` answers have passed `check`, or an honest one
+    /// must be among those that refuse.
     pub(crate) async fn ask_witnesses<R: DeserializeOwned, T>(
         &self,
         shard: ShardAddress,
@@ -239,7 +257,8 @@ impl Forwarder {
                 // Dialled one after another, the dead ones would outlast the request.
                 self.reach_all(&shards).await;
             }
-            let mut attempts = Hedged::new(shards.into_iter().map(&ask).collect(), self.round_trips(), usize::MAX);
+            let mut attempts =
+                Hedged::new(shards.into_iter().map(&ask).collect(), self.round_trips(), usize::MAX);
             while let Some(answer) = attempts.next().await {
                 match answer {
                     Ok(found) => return Ok(found),
@@ -255,8 +274,8 @@ impl Forwarder {
         join_all(shards.iter().map(|shard| self.node.handle.visits.reach(*shard))).await;
     }
 
-    /// Passes at most one answer of each replica to `take`, until that returns something. Replicas that are behind are the last resort,
-    /// because what they have may be true and still old.
+    /// Passes at most one answer of each replica to `take`, until that returns something. Replicas
+    /// that are behind are the last resort, because what they have may be true and still old.
     async fn ask_replicas<T>(
         &self,
         shard: ShardAddress,
@@ -266,9 +285,12 @@ impl Forwarder {
         let (size, one_honest) = self.committee(shard)?;
         self.node.handle.visits.reach(shard).await;
         let first = lock(&self.preferred).get(&shard).copied().unwrap_or(self.node.id().replica);
-        let attempt = |replica| self.send(NodeId { shard, replica }, request, GRACE).map(move |sent| (replica, sent));
+        let attempt = |replica| {
+            self.send(NodeId { shard, replica }, request, GRACE).map(move |sent| (replica, sent))
+        };
         let attempts = asking_order(first, size).map(|replica| attempt(replica).boxed()).collect();
-        let mut attempts = Hedged::new(attempts, self.round_trips().saturating_add(request.expected), one_honest);
+        let mut attempts =
+            Hedged::new(attempts, self.round_trips().saturating_add(request.expected), one_honest);
         let (mut old, mut errors, mut quickest) = (Vec::new(), Vec::new(), None);
         while let Some((replica, sent)) = attempts.next().await {
             match sent {
@@ -285,19 +307,32 @@ impl Forwarder {
         old.iter().find_map(take).ok_or_else(|| unanswered(shard, request, errors))
     }
 
-    /// Hands a call to a replica, and waits for the answer until `grace` after the call's deadline. A replica that declines the call has
-    /// not answered.
-    async fn send(&self, node: NodeId, request: &Request, grace: Duration) -> Result<Answer, RpcError> {
-        let silent = |why| RpcError::new(ErrorKind::ShardUnavailable, format!("replica {node} {why}"));
+    /// Hands a call to a replica, and waits for the answer until `grace` after the call's deadline.
+    /// A replica that declines the call has not answered.
+    async fn send(
+        &self,
+        node: NodeId,
+        request: &Request,
+        grace: Duration,
+    ) -> Result<Answer, RpcError> {
+        let silent =
+            |why| RpcError::new(ErrorKind::ShardUnavailable, format!("replica {node} {why}"));
         self.node.handle.visits.reach_another(node).await;
-        let peer = self.node.handle.visits.connected_peer(node).ok_or_else(|| silent("is not connected"))?;
+        let peer = self
+            .node
+            .handle
+            .visits
+            .connected_peer(node)
+            .ok_or_else(|| silent("is not connected"))?;
         let limit = request.deadline.checked_add(grace).filter(|limit| *limit > Instant::now());
         let limit = limit.ok_or_else(|| silent("was not asked, because the time is over"))?;
         let link = self.link(peer);
         let turn = if request.is_query { link.await_turn(request.deadline).await? } else { None };
-        let answer = link.hand_over(request.method, request.params.clone(), request.deadline, turn)?;
+        let answer =
+            link.hand_over(request.method, request.params.clone(), request.deadline, turn)?;
         request.holders.fetch_add(1, Ordering::Relaxed);
-        let answer = timeout_at(limit, answer).await.map_err(|_| silent("has not answered in time"))?;
+        let answer =
+            timeout_at(limit, answer).await.map_err(|_| silent("has not answered in time"))?;
         let answer = answer.map_err(|_| silent("has not answered"))?;
         if let Some(error) = answer.error().filter(|error| DECLINED.contains(&error.kind)) {
             request.holders.fetch_sub(1, Ordering::Relaxed);
@@ -314,11 +349,16 @@ impl Forwarder {
         links.entry(peer).or_insert_with(|| Arc::new(Link::open(&self.node.handle, peer))).clone()
     }
 
-    /// The size of a shard's committee, and the number of its replicas among which one must be honest and alive.
+    /// The size of a shard's committee, and the number of its replicas among which one must be
+    /// honest and alive.
     fn committee(&self, shard: ShardAddress) -> Result<(usize, usize), RpcError> {
-        let unknown = || RpcError::new(ErrorKind::UnknownShard, format!("there is no shard {shard}"));
+        let unknown =
+            || RpcError::new(ErrorKind::UnknownShard, format!("there is no shard {shard}"));
         let committee = self.node.view.network.committee(shard).ok_or_else(unknown)?;
-        Ok((committee.size(), committee.size().saturating_sub(committee.quorum()).saturating_add(1)))
+        Ok((
+            committee.size(),
+            committee.size().saturating_sub(committee.quorum()).saturating_add(1),
+        ))
     }
 
     fn round_trips(&self) -> Duration {
@@ -328,14 +368,20 @@ impl Forwarder {
 
 /// The error for a call that no replica has answered.
 fn unanswered(shard: ShardAddress, request: &Request, mut errors: Vec<RpcError>) -> RpcError {
-    // These errors promise that nothing was kept, so they are passed on only if no replica may have the call.
-    let is_refusal = |error: &RpcError| matches!(error.kind, ErrorKind::Overloaded | ErrorKind::RateLimited);
+    // These errors promise that nothing was kept, so they are passed on only if no replica may have
+    // the call.
+    let is_refusal =
+        |error: &RpcError| matches!(error.kind, ErrorKind::Overloaded | ErrorKind::RateLimited);
     if let Some(at) = errors.iter().position(is_refusal).filter(|_| request.holders() == 0) {
         return errors.swap_remove(at);
     }
-    let why = errors.pop().map_or_else(|| "their answers are invalid".to_owned(), |error| error.message);
+    let why =
+        errors.pop().map_or_else(|| "their answers are invalid".to_owned(), |error| error.message);
     let outcome = if request.holders() > 0 { ", so the outcome is unknown" } else { "" };
-    RpcError::new(ErrorKind::ShardUnavailable, format!("no replica of shard {shard} answers{outcome}: {why}"))
+    RpcError::new(
+        ErrorKind::ShardUnavailable,
+        format!("no replica of shard {shard} answers{outcome}: {why}"),
+    )
 }
 
 /// Each replica of a committee once. Nodes begin at their own index, which spreads the load.
@@ -345,7 +391,8 @@ fn asking_order(first: ReplicaIndex, size: usize) -> impl Iterator<Item = Replic
 
 /// The same nodes or shards, from a random one on, so that no node is always the first to be asked.
 pub(crate) fn shuffled<T>(mut nodes: Vec<T>) -> impl Iterator<Item = T> {
-    let draw = getrandom::u32().ok().and_then(|draw| usize::try_from(draw).ok()).unwrap_or_default();
+    let draw =
+        getrandom::u32().ok().and_then(|draw| usize::try_from(draw).ok()).unwrap_or_default();
     let first = draw.checked_rem(nodes.len()).unwrap_or_default();
     nodes.rotate_left(first);
     nodes.into_iter()
@@ -357,7 +404,8 @@ mod tests {
 
     #[test]
     fn a_follower_too_asks_every_replica() {
-        let order = |own, size| asking_order(own, size).map(|replica| replica.0).collect::<Vec<_>>();
+        let order =
+            |own, size| asking_order(own, size).map(|replica| replica.0).collect::<Vec<_>>();
         let follower = NodeId::follower(ShardAddress::ROOT).replica;
         assert_eq!(order(ReplicaIndex(1), 3), [1, 2, 0]);
         assert_eq!(order(follower, 3), [0, 1, 2]);
@@ -366,10 +414,15 @@ mod tests {
 
     #[test]
     fn a_call_that_a_replica_may_have_is_never_reported_as_overloaded() {
-        let (request, busy) = (Request::new("", Vec::new()), RpcError::new(ErrorKind::Overloaded, "busy"));
+        let (request, busy) =
+            (Request::new("", Vec::new()), RpcError::new(ErrorKind::Overloaded, "busy"));
         assert_eq!(unanswered(ShardAddress::ROOT, &request, vec![busy.clone()]), busy);
         request.holders.store(1, Ordering::Relaxed);
         let error = unanswered(ShardAddress::ROOT, &request, vec![busy]);
-        assert!(error.kind == ErrorKind::ShardUnavailable && error.message.contains("outcome is unknown"), "{error}");
+        assert!(
+            error.kind == ErrorKind::ShardUnavailable
+                && error.message.contains("outcome is unknown"),
+            "{error}"
+        );
     }
 }

@@ -1,7 +1,9 @@
-//! Decides whether this node's state is recent enough to serve. Reads, subscriptions and `/readyz` all use this rule.
+//! Decides whether this node's state is recent enough to serve. Reads, subscriptions and `/readyz`
+//! all use this rule.
 //!
-//! A shard makes a cut every epoch, so the age of the newest cut that a node has executed tells how much it may have missed. Each way to
-//! measure that age can come out too low, so the highest counts:
+//! A shard makes a cut every epoch, so the age of the newest cut that a node has executed tells how
+//! much it may have missed. Each way to measure that age can come out too low, so the highest
+//! counts:
 //!
 //! | measure | too low if |
 //! | --- | --- |
@@ -9,8 +11,9 @@
 //! | time since the cut's stamp, by the median of the peers' clocks | that median is slow or not known yet, or stamps run ahead |
 //! | length of the later epochs that a quorum has certified | nobody has sent their headers |
 //!
-//! Only the stamp can make a cut look too old: if this clock is fast, until it has been compared with the peers'.
-//! After a start, a node also needs a cut that was made since, because its store may be of any age.
+//! Only the stamp can make a cut look too old: if this clock is fast, until it has been compared
+//! with the peers'. After a start, a node also needs a cut that was made since, because its store
+//! may be of any age.
 
 use smt_api::methods::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS};
 use smt_replica::gauges::Pulse;
@@ -55,9 +58,11 @@ mod tests {
     fn the_highest_measure_of_age_counts() {
         const SECOND: u64 = 1_000_000;
         const NOW: u64 = 1_000_000;
-        let (starting, replaying) = (Some(Behind::Starting), |seconds| Some(Behind::Replaying { seconds }));
+        let (starting, replaying) =
+            (Some(Behind::Starting), |seconds| Some(Behind::Replaying { seconds }));
         let no_cuts = |seconds| Some(Behind::NoCuts { seconds });
-        // Seconds: uptime, since the cut was executed, its stamp. Then epochs known to be missing, and the epoch in milliseconds.
+        // Seconds: uptime, since the cut was executed, its stamp. Then epochs known to be missing,
+        // and the epoch in milliseconds.
         let cases = [
             ("in step", 100, Some(1), NOW - 1, 0, 1_000, None),
             ("at the limit", 100, Some(10), NOW - 10, 0, 1_000, None),

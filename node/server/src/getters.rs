@@ -1,8 +1,10 @@
 //! The threads that run getters, trials, replays and scans of the log for clients.
 //!
-//! A getter may run for 50 ms and take 128 MiB, so the process has a fixed number of threads for them, with a low priority. Objects
-//! share the threads by the time that their calls have taken (start-time fair queueing). So a cheap getter does not wait for the queue of an
-//! expensive one. Trials take turns by client instead, so that a flood of them does not delay the other callers of its object.
+//! A getter may run for 50 ms and take 128 MiB, so the process has a fixed number of threads for
+//! them, with a low priority. Objects share the threads by the time that their calls have taken
+//! (start-time fair queueing). So a cheap getter does not wait for the queue of an expensive one.
+//! Trials take turns by client instead, so that a flood of them does not delay the other callers of
+//! its object.
 
 use crate::clients::{Party, Payer};
 use crate::context;
@@ -26,7 +28,8 @@ type Job = Box<dyn FnOnce() -> Duration + Send>;
 pub(crate) enum Turn {
     /// The getters of an object.
     Getters(Address),
-    /// The search for an object's operations or scheduled calls. The first reads those of all objects, so it must not delay its getters.
+    /// The search for an object's operations or scheduled calls. The first reads those of all
+    /// objects, so it must not delay its getters.
     Scans(Address),
     /// A look-up by ordinal reads a whole entry of the log, and knows its object only then.
     Ordinals,
@@ -38,7 +41,8 @@ pub(crate) enum Turn {
     Archive,
     /// Indexers read epoch after epoch, and must not delay the other queries of the archive.
     Epochs,
-    /// The simulations and guests' trials of a client, or of all clients of a node that forwards them.
+    /// The simulations and guests' trials of a client, or of all clients of a node that forwards
+    /// them.
     Trials(Party),
 }
 
@@ -76,7 +80,9 @@ impl Queue {
         line.jobs.insert(line.jobs.partition_point(|(other, _)| *other <= rank), (rank, job));
         if self.waiting < WAITING_MAX {
             self.waiting = self.waiting.saturating_add(1);
-        } else if let Some(longest) = self.lines.values_mut().max_by_key(|line| (line.jobs.len(), line.served)) {
+        } else if let Some(longest) =
+            self.lines.values_mut().max_by_key(|line| (line.jobs.len(), line.served))
+        {
             longest.jobs.pop_back();
         }
     }
@@ -85,8 +91,13 @@ impl Queue {
     fn pop(&mut self, running_max: usize) -> Option<(Turn, Job)> {
         // An idle line is kept while it is ahead, or a pause would wipe out its debt.
         let (now, is_crowded) = (self.now, self.lines.len() > WAITING_MAX.saturating_mul(2));
-        self.lines.retain(|_, line| !line.jobs.is_empty() || line.running > 0 || (line.served > now && !is_crowded));
-        let ready = self.lines.iter_mut().filter(|(_, line)| !line.jobs.is_empty() && line.running < running_max);
+        self.lines.retain(|_, line| {
+            !line.jobs.is_empty() || line.running > 0 || (line.served > now && !is_crowded)
+        });
+        let ready = self
+            .lines
+            .iter_mut()
+            .filter(|(_, line)| !line.jobs.is_empty() && line.running < running_max);
         let Some((turn, line)) = ready.min_by_key(|(_, line)| line.served) else {
             // Nobody has had to wait for them.
             self.lines.retain(|_, line| line.running > 0);
@@ -99,7 +110,8 @@ impl Queue {
 
     fn finish(&mut self, turn: &Turn, took: Duration) {
         if let Some(line) = self.lines.get_mut(turn) {
-            (line.running, line.served) = (line.running.saturating_sub(1), line.served.saturating_add(took));
+            (line.running, line.served) =
+                (line.running.saturating_sub(1), line.served.saturating_add(took));
         }
     }
 }
@@ -116,7 +128,9 @@ static POOL: LazyLock<Pool> = LazyLock::new(|| {
     for _ in 0..threads {
         // One thread is always left for other objects.
         let work = move || POOL.work(threads.saturating_sub(1));
-        if let Err(error) = std::thread::Builder::new().name("getters".into()).stack_size(STACK_BYTES).spawn(work) {
+        if let Err(error) =
+            std::thread::Builder::new().name("getters".into()).stack_size(STACK_BYTES).spawn(work)
+        {
             tracing::error!(%error, "cannot start a thread for getters");
         }
     }
@@ -147,30 +161,36 @@ impl Pool {
     }
 }
 
-/// Runs `work` in the pool, in its turn, and charges its time. It does not run if the future is dropped before.
+/// Runs `work` in the pool, in its turn, and charges its time. It does not run if the future is
+/// dropped before.
 ///
 /// # Errors
-/// `overloaded` if too many calls wait; `rate_limited` if the payer's earlier calls have taken too long.
+/// `overloaded` if too many calls wait; `rate_limited` if the payer's earlier calls have taken too
+/// long.
 pub(crate) async fn run<T: Send + 'static>(
     turn: Turn,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, RpcError> {
     let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
     // A node's clients share its line, so those that have little under way go first.
-    let rank = if let (Turn::Trials(_), Payer::Peer(remote)) = (turn, &payer) { remote.load } else { 0 };
+    let rank =
+        if let (Turn::Trials(_), Payer::Peer(remote)) = (turn, &payer) { remote.load } else { 0 };
     let job = move || {
         if reply.is_closed() {
             return Duration::ZERO;
         }
         let began = Instant::now();
-        drop(reply.send(payer.check().map(|()| payer.run(|| catch_unwind(AssertUnwindSafe(work))))));
+        drop(
+            reply.send(payer.check().map(|()| payer.run(|| catch_unwind(AssertUnwindSafe(work))))),
+        );
         began.elapsed()
     };
     POOL.lock().push(turn, rank, Box::new(job));
     POOL.has_work.notify_one();
     let Ok(result) = answer.await else {
         let text = format!(
-            "{WAITING_MAX} reads wait at this node, most of them for this object or client: try again in a moment"
+            "{WAITING_MAX} reads wait at this node, most of them for this object or client: try \
+             again in a moment"
         );
         return Err(RpcError::new(ErrorKind::Overloaded, text).with("max", WAITING_MAX));
     };
@@ -204,7 +224,9 @@ mod tests {
     #[test]
     fn cheap_getter_passes_the_queues_of_expensive_ones() {
         let mut queue = Queue::default();
-        (0..1_000).for_each(|number| queue.push(Turn::Getters(Address([number as u8 % 10; 32])), 0, taking(5_000)));
+        (0..1_000).for_each(|number| {
+            queue.push(Turn::Getters(Address([number as u8 % 10; 32])), 0, taking(5_000))
+        });
         (0..40).for_each(|_| queue.push(HONEST, 0, taking(100)));
         let served: Vec<Turn> = (0..50).map(|_| serve(&mut queue)).collect();
         assert_eq!(served.iter().filter(|object| **object == HONEST).count(), 40);
@@ -222,7 +244,8 @@ mod tests {
     #[test]
     fn full_queue_drops_calls_of_the_longest_line() {
         let mut queue = Queue::default();
-        (0..2 * WAITING_MAX).for_each(|_| queue.push(Turn::Getters(Address([1; 32])), 0, taking(5_000)));
+        (0..2 * WAITING_MAX)
+            .for_each(|_| queue.push(Turn::Getters(Address([1; 32])), 0, taking(5_000)));
         queue.push(HONEST, 0, taking(100));
         assert_eq!(queue.lines.values().map(|line| line.jobs.len()).sum::<usize>(), WAITING_MAX);
         assert_eq!(
@@ -253,7 +276,11 @@ mod tests {
         let remote = std::sync::Arc::<Remote>::default();
         let context = context::Context { payer: Payer::Peer(remote.clone()), ..Default::default() };
         let threads = context.scope(futures::future::join_all((0..100).map(call))).await;
-        let threads: BTreeSet<String> = threads.into_iter().map(|thread| format!("{:?}", thread.unwrap())).collect();
-        assert!(threads.len() <= 4 && remote.spent.read() >= Duration::from_micros(100), "{threads:?} {remote:?}");
+        let threads: BTreeSet<String> =
+            threads.into_iter().map(|thread| format!("{:?}", thread.unwrap())).collect();
+        assert!(
+            threads.len() <= 4 && remote.spent.read() >= Duration::from_micros(100),
+            "{threads:?} {remote:?}"
+        );
     }
 }

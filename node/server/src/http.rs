@@ -1,8 +1,9 @@
 //! JSON-RPC 2.0 over HTTP and WebSocket.
 //!
-//! We have our own dispatcher because of one guarantee that libraries do not give: *every* error is a JSON-RPC error
-//! with our stable `data.kind` and `data.retryable`, even for an invalid or too long body, a too large batch, a call
-//! above the rate limit, or a connection too many. With a library, the glue code would be as long.
+//! We have our own dispatcher because of one guarantee that libraries do not give: *every* error is
+//! a JSON-RPC error with our stable `data.kind` and `data.retryable`, even for an invalid or too
+//! long body, a too large batch, a call above the rate limit, or a connection too many. With a
+//! library, the glue code would be as long.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -14,9 +15,9 @@
 //! | `threads` | the runtime that serves clients |
 //! | `untrusted` | the entry for fuzzing |
 //!
-//! The checks of a request, in this order: connection limit, `Host`, `Origin`, length, JSON, batch length, memory; then for
-//! each call: envelope, method, rate (each call costs, so that a batch does not bypass the limit), login, parameters, back
-//! end, length of the reply.
+//! The checks of a request, in this order: connection limit, `Host`, `Origin`, length, JSON, batch
+//! length, memory; then for each call: envelope, method, rate (each call costs, so that a batch
+//! does not bypass the limit), login, parameters, back end, length of the reply.
 
 pub mod dispatch;
 mod frames;

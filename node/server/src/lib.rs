@@ -17,7 +17,10 @@
 //! | `router` | decides which node and which service answers a request |
 //! | `subscriptions`, `peers` | serve subscriptions, and the requests of other nodes |
 //! | `backend`, [`member`] | put it all together; start and stop store, replica, swarm and endpoint |
-#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
+#![cfg_attr(
+    test,
+    allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")
+)]
 
 mod backend;
 mod clients;

@@ -1,5 +1,5 @@
-//! The tables behind live queries. They know neither the replica nor the network; [`objects`](crate::objects) and
-//! [`subscriptions`](crate::subscriptions) feed them.
+//! The tables behind live queries. They know neither the replica nor the network;
+//! [`objects`](crate::objects) and [`subscriptions`](crate::subscriptions) feed them.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -26,7 +26,8 @@ pub(crate) struct Query {
 }
 
 impl Query {
-    /// The same call without a login. Its answer holds for all callers, unless the getter has asked who calls.
+    /// The same call without a login. Its answer holds for all callers, unless the getter has asked
+    /// who calls.
     pub(crate) fn anonymous(&self) -> Query {
         Query { arguments: self.arguments.clone(), caller: None, ..*self }
     }

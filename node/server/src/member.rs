@@ -3,8 +3,9 @@
 //! [`start::open`] opens the store before any port is used. [`Member::start`]
 //! starts the rest, and [`Member::stop`] stops everything in an order that loses nothing.
 //!
-//! Both return boxed futures. An `async fn` or a generic function is compiled in the crate that calls it, together with the tasks that it
-//! spawns, and the commands are compiled without optimisation.
+//! Both return boxed futures. An `async fn` or a generic function is compiled in the crate that
+//! calls it, together with the tasks that it spawns, and the commands are compiled without
+//! optimisation.
 
 use crate::backend::Services;
 use crate::faucet::Faucet;
@@ -42,7 +43,11 @@ const CLOSING: Duration = Duration::from_secs(30);
 #[must_use]
 pub fn params(epoch_ms: u32) -> Params {
     let epoch_us = u64::from(epoch_ms).saturating_mul(1000);
-    Params { epoch_us, view_timeout_us: (epoch_us / 2).clamp(200_000, 2_000_000), ..Params::default() }
+    Params {
+        epoch_us,
+        view_timeout_us: (epoch_us / 2).clamp(200_000, 2_000_000),
+        ..Params::default()
+    }
 }
 
 /// Why a member cannot start.
@@ -71,14 +76,16 @@ pub struct Front {
 pub struct Member {
     handle: Arc<ReplicaHandle>,
     thread: std::thread::JoinHandle<()>,
-    /// Background tasks that use the store: they fold cuts, fetch states, watch disk and clock, and delete old epochs.
+    /// Background tasks that use the store: they fold cuts, fetch states, watch disk and clock, and
+    /// delete old epochs.
     tasks: Vec<tokio::task::JoinHandle<()>>,
     server: Server,
     router: Arc<Router>,
 }
 
 impl Member {
-    /// Starts swarm, core and endpoint of an opened replica. The caller then adds peers to the swarm.
+    /// Starts swarm, core and endpoint of an opened replica. The caller then adds peers to the
+    /// swarm.
     ///
     /// # Errors
     /// [`MemberError`].
@@ -99,15 +106,17 @@ impl Member {
     ) -> Result<Member, MemberError> {
         let Front { listener, config, faucet } = front;
         let rpc = listener.local_addr();
-        let clients = crate::http::threads::handle().map_err(|error| MemberError::Serve(rpc, error))?;
+        let clients =
+            crate::http::threads::handle().map_err(|error| MemberError::Serve(rpc, error))?;
         let mut answering = None;
-        let Started { handle, thread, mut tasks } = start::start(opened, view.clone(), |handle| -> Answerer {
-            let router = Arc::new(Router::new(&Node::new(handle.clone(), view), faucet));
-            let peers = Arc::new(Peers::new(router.clone(), clients));
-            answering = Some((router, peers.clone()));
-            Arc::new(move |request| peers.answer(request))
-        })
-        .await?;
+        let Started { handle, thread, mut tasks } =
+            start::start(opened, view.clone(), |handle| -> Answerer {
+                let router = Arc::new(Router::new(&Node::new(handle.clone(), view), faucet));
+                let peers = Arc::new(Peers::new(router.clone(), clients));
+                answering = Some((router, peers.clone()));
+                Arc::new(move |request| peers.answer(request))
+            })
+            .await?;
         let Some((router, peers)) = answering else {
             unreachable!("a replica that has started has been given its answerer")
         };
@@ -122,13 +131,16 @@ impl Member {
             tokio::spawn(prune::run(handle.clone(), retention)),
         ]);
         let services = Arc::new(Services { router: router.clone(), subscriptions, peers });
-        let server = listener.serve(services, config).map_err(|error| MemberError::Serve(rpc, error))?;
+        let server =
+            listener.serve(services, config).map_err(|error| MemberError::Serve(rpc, error))?;
         Ok(Member { handle, thread, tasks, server, router })
     }
 
-    /// Lets it act on its operator's approvals until it stops. `candidate`: keys of this node that do not have their seat.
+    /// Lets it act on its operator's approvals until it stops. `candidate`: keys of this node that
+    /// do not have their seat.
     pub fn attend(&mut self, approvals: Approvals, candidate: Option<(NodeId, ReplicaSecrets)>) {
-        self.tasks.push(tokio::spawn(self.router.committee.service.clone().run(approvals, candidate)));
+        self.tasks
+            .push(tokio::spawn(self.router.committee.service.clone().run(approvals, candidate)));
     }
 
     /// Its replica.
@@ -155,7 +167,8 @@ impl Member {
         self.server.local_addr()
     }
 
-    /// Stops endpoint, replica and swarm, in this order, and closes the store. The replica's last commit is synced.
+    /// Stops endpoint, replica and swarm, in this order, and closes the store. The replica's last
+    /// commit is synced.
     pub fn stop(self) -> BoxFuture<'static, ()> {
         Box::pin(self.shut_down())
     }
@@ -166,7 +179,8 @@ impl Member {
             task.abort();
             drop(task.await);
         }
-        // Give running requests a moment, then stop the core after its last commit, then the network.
+        // Give running requests a moment, then stop the core after its last commit, then the
+        // network.
         let graceful = server.shutdown(LAST_REQUESTS).await;
         if !graceful {
             tracing::debug!(node = %handle.node(), "requests were interrupted");
@@ -184,7 +198,8 @@ impl Member {
     }
 }
 
-/// Closes a store once no task uses it. Left to the last task, that could happen while the process exits, and RocksDB would abort.
+/// Closes a store once no task uses it. Left to the last task, that could happen while the process
+/// exits, and RocksDB would abort.
 async fn close(node: NodeId, store: Arc<Store>) {
     let since = Instant::now();
     while Arc::strong_count(&store) > 1 {

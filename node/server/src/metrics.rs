@@ -1,8 +1,9 @@
-//! `GET /metrics`. The endpoint, the book's reference and the test of the dashboard use one table of metrics.
+//! `GET /metrics`. The endpoint, the book's reference and the test of the dashboard use one table
+//! of metrics.
 //!
-//! Most values are read from counters that the node's parts keep anyway; only calls and payments by stage are counted
-//! for this alone. Some values need one query to the core's thread. If it does not answer within a second, they are
-//! left out.
+//! Most values are read from counters that the node's parts keep anyway; only calls and payments by
+//! stage are counted for this alone. Some values need one query to the core's thread. If it does
+//! not answer within a second, they are left out.
 
 use crate::status::signing::Signing;
 use prometheus_client::collector::Collector;
@@ -36,13 +37,15 @@ pub struct CoreSample {
     pub contested: usize,
     /// Kinds of evidence against replicas of the shard.
     pub convictions: usize,
-    /// Entries of the log of operations that have run; the sequencer's index, and the patience with it.
+    /// Entries of the log of operations that have run; the sequencer's index, and the patience with
+    /// it.
     pub log: (u64, u8, u8),
     /// Final entries that have not run yet.
     pub backlog: u64,
     /// Payments and messages that wait to be delivered to objects.
     pub arrivals: u64,
-    /// What objects have used since genesis, what their buckets hold now, and the rates of those: each as fuel and bytes.
+    /// What objects have used since genesis, what their buckets hold now, and the rates of those:
+    /// each as fuel and bytes.
     pub budget: [[f64; 2]; 3],
     /// Bytes that entries in no cut have used.
     pub uncut_bytes: u64,
@@ -100,7 +103,8 @@ pub struct Sample {
     pub received: u64,
     /// Refused payments by kind of error.
     pub refused: Vec<(&'static str, u64)>,
-    /// Payments not answered by the core yet, and those among them whose signatures are not verified yet.
+    /// Payments not answered by the core yet, and those among them whose signatures are not
+    /// verified yet.
     pub waiting: (usize, usize),
     /// Getters and replays that wait for a thread.
     pub getters_waiting: usize,
@@ -118,7 +122,8 @@ pub struct Sample {
     pub cache_bytes: Option<(u64, u64)>,
     /// First epoch with all its payments.
     pub first_epoch: u64,
-    /// The last epoch in the archive, and the number of epochs that the node lacks. `None` without an archive.
+    /// The last epoch in the archive, and the number of epochs that the node lacks. `None` without
+    /// an archive.
     pub archive: Option<(u64, u64)>,
     /// Free disk space for the store.
     pub disk_free_bytes: Option<u64>,
@@ -217,7 +222,10 @@ fn readiness(sample: &Sample) -> Values {
 }
 
 fn stages(sample: &Sample) -> Values {
-    by(STAGES_FOLLOWED.iter().zip(sample.pulse.stages).map(|(stage, count)| (stage.word(), float(count))))
+    by(STAGES_FOLLOWED
+        .iter()
+        .zip(sample.pulse.stages)
+        .map(|(stage, count)| (stage.word(), float(count))))
 }
 
 fn peers(sample: &Sample, value: impl Fn(&PeerSample) -> Option<f64>) -> Values {
@@ -234,7 +242,11 @@ fn budget(sample: &Sample, choose: impl Fn([[f64; 2]; 3]) -> [f64; 2]) -> Values
 
 fn supply(sample: &Sample) -> Values {
     let of = |cut: &Summary| {
-        by([("balances", cut.supply as f64), ("in_flight", cut.in_flight as f64), ("early", cut.early as f64)])
+        by([
+            ("balances", cut.supply as f64),
+            ("in_flight", cut.in_flight as f64),
+            ("early", cut.early as f64),
+        ])
     };
     sample.cut.as_ref().map(of).unwrap_or_default()
 }
@@ -402,7 +414,9 @@ impl Metric {
         };
         for (value, number) in read(sample) {
             match self.label {
-                Some(label) => self.write(&mut metric.encode_family(&[(label, value.as_str())])?, number)?,
+                Some(label) => {
+                    self.write(&mut metric.encode_family(&[(label, value.as_str())])?, number)?
+                }
                 None => self.write(&mut metric, number)?,
             }
         }
@@ -411,7 +425,9 @@ impl Metric {
 
     fn write(&self, metric: &mut MetricEncoder<'_>, number: f64) -> fmt::Result {
         match self.kind {
-            Kind::Counter => metric.encode_counter(&number, None::<&Exemplar<[(&str, &str); 0], f64>>),
+            Kind::Counter => {
+                metric.encode_counter(&number, None::<&Exemplar<[(&str, &str); 0], f64>>)
+            }
             Kind::Gauge | Kind::Histogram => metric.encode_gauge(&number),
         }
     }

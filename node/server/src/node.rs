@@ -1,7 +1,8 @@
 //! The replica or follower behind the endpoint, as all services see it. It owns no state of theirs.
 //!
-//! Old epochs are deleted while queries are answered. So a service compares a result with the first kept epoch *after* reading it. That
-//! epoch is updated before the first row is deleted ([`smt_consensus::prune`]), so no answer is based on partly deleted data.
+//! Old epochs are deleted while queries are answered. So a service compares a result with the first
+//! kept epoch *after* reading it. That epoch is updated before the first row is deleted
+//! ([`smt_consensus::prune`]), so no answer is based on partly deleted data.
 
 use crate::context;
 use crate::freshness::Behind;
@@ -27,7 +28,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
 
-/// Most questions in the core's queue at once. One payment may wake thousands of subscriptions, and they must not keep out votes.
+/// Most questions in the core's queue at once. One payment may wake thousands of subscriptions, and
+/// they must not keep out votes.
 const QUESTIONS_MAX: usize = 256;
 
 /// Errors that may only mean that this node has missed something.
@@ -102,7 +104,10 @@ impl Node {
     }
 
     pub(crate) fn quorum(&self) -> usize {
-        self.view.network.committee(self.handle.node().shard).map_or(usize::MAX, |committee| committee.quorum())
+        self.view
+            .network
+            .committee(self.handle.node().shard)
+            .map_or(usize::MAX, |committee| committee.quorum())
     }
 
     /// The connected replicas of the own committee, including this node if it is one.
@@ -111,19 +116,21 @@ impl Node {
         let connected = self.handle.swarm().connected();
         let peers = self.view.peer_book.of_shard(me.shard);
         let peers = peers.iter().filter(|(node, _)| *node != me);
-        let others = peers.filter(|(_, peer)| connected.contains(peer)).map(|(node, _)| node.replica);
+        let others =
+            peers.filter(|(_, peer)| connected.contains(peer)).map(|(node, _)| node.replica);
         others.chain((!me.is_follower()).then_some(me.replica)).collect()
     }
 
-    /// Evaluates `ask` at the newest cut and returns the result with that cut's certified header. Waits briefly while
-    /// there is no result, and if the header is being signed.
+    /// Evaluates `ask` at the newest cut and returns the result with that cut's certified header.
+    /// Waits briefly while there is no result, and if the header is being signed.
     pub(crate) async fn at_certified<T: Send + 'static>(
         &self,
         ask: impl Fn(&Replica<ShardLedger>) -> Option<T> + Clone + Send + 'static,
     ) -> Result<(CertifiedHeader, T), RpcError> {
         for _ in 0..100 {
             let ask = ask.clone();
-            let (epoch, answer) = self.ask(move |replica, _| (replica.decided(), ask(replica))).await?;
+            let (epoch, answer) =
+                self.ask(move |replica, _| (replica.decided(), ask(replica))).await?;
             if let Some(found) = self.certified(self.handle.node().shard, epoch).zip(answer) {
                 return Ok(found);
             }
@@ -131,11 +138,13 @@ impl Node {
         }
         Err(RpcError::new(
             ErrorKind::NotYet,
-            "the newest cut's header is not signed by a quorum yet, or the next cut is being executed",
+            "the newest cut's header is not signed by a quorum yet, or the next cut is being \
+             executed",
         ))
     }
 
-    /// A shard's certified header of an epoch, if it is kept here. The genesis header needs no signatures.
+    /// A shard's certified header of an epoch, if it is kept here. The genesis header needs no
+    /// signatures.
     pub(crate) fn certified(&self, shard: ShardAddress, epoch: Epoch) -> Option<CertifiedHeader> {
         if epoch.0 > 0 {
             return stored::header(&self.committed(), shard, epoch);
@@ -159,12 +168,14 @@ impl Node {
         stored::first_kept(&self.committed())
     }
 
-    /// The first epoch from which on this node has all payments, in its store or its archive; 0 if it has all payments ever made.
+    /// The first epoch from which on this node has all payments, in its store or its archive; 0 if
+    /// it has all payments ever made.
     pub(crate) fn first_kept(&self) -> Epoch {
         self.handle.past.first_complete(self.first_in_store())
     }
 
-    /// Searches the archive for a record that is older than the store. `search` runs only if the index has the id.
+    /// Searches the archive for a record that is older than the store. `search` runs only if the
+    /// index has the id.
     async fn search_archive<T: Send + 'static>(
         &self,
         id: Digest,
@@ -179,8 +190,10 @@ impl Node {
 
     /// The record with this id and its epoch, if it is older than the store and in the archive.
     pub(crate) async fn archived(&self, id: Digest) -> Result<Option<(Epoch, Record)>, RpcError> {
-        self.search_archive(id, move |past| past.find(&id).map(|(decided, record)| (decided.cut.header.epoch, record)))
-            .await
+        self.search_archive(id, move |past| {
+            past.find(&id).map(|(decided, record)| (decided.cut.header.epoch, record))
+        })
+        .await
     }
 
     /// The receipt of such a record, if it is of the kind that `is_wanted` accepts.
@@ -195,7 +208,10 @@ impl Node {
     /// The error for an unknown payment.
     pub(crate) fn unknown(&self, id: &PaymentId) -> RpcError {
         match self.first_kept() {
-            Epoch(0) => RpcError::new(ErrorKind::UnknownTransaction, format!("this node does not know payment {id}")),
+            Epoch(0) => RpcError::new(
+                ErrorKind::UnknownTransaction,
+                format!("this node does not know payment {id}"),
+            ),
             first => pruned(&format!("this node does not know payment {id}"), first),
         }
     }
@@ -206,12 +222,14 @@ impl Node {
         self.view.clock.now().saturating_add_signed(ahead_us.saturating_neg())
     }
 
-    /// The shard's time, microseconds. It never goes back, so it is ahead of the clocks for a while after they were set back.
+    /// The shard's time, microseconds. It never goes back, so it is ahead of the clocks for a while
+    /// after they were set back.
     pub(crate) fn shard_time_us(&self) -> u64 {
         self.peers_time_us().max(self.handle.pulse().cut_us)
     }
 
-    /// The time at which a call would run next on `live`, microseconds. The core's next entry is never earlier.
+    /// The time at which a call would run next on `live`, microseconds. The core's next entry is
+    /// never earlier.
     pub(crate) fn time_for_calls_us(&self, live: &LiveObjects) -> u64 {
         self.view.clock.now().max(self.handle.pulse().cut_us).max(live.time_us())
     }
@@ -239,7 +257,10 @@ impl Node {
     /// [`ErrorKind::Behind`].
     pub(crate) fn check_fresh(&self) -> Result<(), RpcError> {
         let Some(why) = self.behind() else { return Ok(()) };
-        let text = format!("node {} is behind: {why}; try again, or use another endpoint", self.handle.node());
+        let text = format!(
+            "node {} is behind: {why}; try again, or use another endpoint",
+            self.handle.node()
+        );
         Err(RpcError::new(ErrorKind::Behind, text))
     }
 
@@ -252,7 +273,8 @@ impl Node {
         }
     }
 
-    /// Runs `answer`, which reads the local state, unless this node is too far behind for what the method [`Needs`].
+    /// Runs `answer`, which reads the local state, unless this node is too far behind for what the
+    /// method [`Needs`].
     pub(crate) async fn guard<M: MethodDef>(
         &self,
         answer: impl Future<Output = Result<M::Reply, RpcError>>,
@@ -281,7 +303,8 @@ pub(crate) fn store_error(error: smt_store::StoreError) -> RpcError {
     RpcError::new(ErrorKind::Internal, format!("cannot read the store: {error}"))
 }
 
-/// The error for an archive that cannot be read. The details name files, so they go only to the log.
+/// The error for an archive that cannot be read. The details name files, so they go only to the
+/// log.
 pub(crate) fn archive_error(error: smt_archive::ArchiveError) -> RpcError {
     tracing::warn!("cannot answer from the archive: {}", smt_base::output::chain(&error));
     RpcError::new(
@@ -290,7 +313,8 @@ pub(crate) fn archive_error(error: smt_archive::ArchiveError) -> RpcError {
     )
 }
 
-/// Runs `read`, which reads so many small rows. For more than a few, the runtime's other tasks move to another thread meanwhile.
+/// Runs `read`, which reads so many small rows. For more than a few, the runtime's other tasks move
+/// to another thread meanwhile.
 pub(crate) fn reading<T>(rows: usize, read: impl FnOnce() -> T) -> T {
     if rows > 16 { tokio::task::block_in_place(read) } else { read() }
 }

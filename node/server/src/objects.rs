@@ -20,7 +20,9 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, OperationRecord, QUOTA_PROGRAMS_MAX, ReadMode};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::{Done, Unordered, stored};
-use smt_ledger::objects::{Attempt, LiveObjects, MAX_REGISTRY_FUEL, Pending, Queried, Selection, Touched};
+use smt_ledger::objects::{
+    Attempt, LiveObjects, MAX_REGISTRY_FUEL, Pending, Queried, Selection, Touched,
+};
 use smt_replica::job::Job;
 use smt_replica::operations::Outcome;
 use smt_replica::peers::forwarded::{Evaluation, Evaluations, Getter, Getters};
@@ -36,14 +38,17 @@ const BEHIND: Duration = Duration::from_secs(1);
 /// How long a read waits for a quorum to confirm that it is the newest.
 const CONFIRM: Duration = Duration::from_secs(10);
 
-/// A replica confirms its state for refusals about once in this time, after a burst of so many confirmations.
+/// A replica confirms its state for refusals about once in this time, after a burst of so many
+/// confirmations.
 const REFUSALS_PAUSE: Duration = Duration::from_millis(500);
 const REFUSALS_BURST: u32 = 16;
 
-/// Most changed keys that a connection's task looks through to validate a cached answer. More are left to the threads for getters.
+/// Most changed keys that a connection's task looks through to validate a cached answer. More are
+/// left to the threads for getters.
 const CHECKED_AT_ONCE: usize = 512;
 
-/// Getters that run on one state keep a thread, so together they may take only this time, and answer only so many bytes.
+/// Getters that run on one state keep a thread, so together they may take only this time, and
+/// answer only so many bytes.
 const TOGETHER: Duration = Duration::from_millis(250);
 const TOGETHER_BYTES: usize = 2 << 20;
 
@@ -65,12 +70,17 @@ pub(crate) struct Objects {
 impl Objects {
     pub(crate) fn new(node: Node, paths: Arc<Paths>) -> Objects {
         let admission = Admission::new(node.clone());
-        let (replay_lock, refusals_rested) = (tokio::sync::Mutex::default(), Mutex::new(Instant::now()));
+        let (replay_lock, refusals_rested) =
+            (tokio::sync::Mutex::default(), Mutex::new(Instant::now()));
         Objects { node, paths, admission, cache: Arc::default(), replay_lock, refusals_rested }
     }
 
-    /// Submits an operation on an object of this shard, and waits until it has run or the deadline has come.
-    pub(crate) async fn operate(&self, signed: SignedOperation) -> Result<schema::OperationResult, RpcError> {
+    /// Submits an operation on an object of this shard, and waits until it has run or the deadline
+    /// has come.
+    pub(crate) async fn operate(
+        &self,
+        signed: SignedOperation,
+    ) -> Result<schema::OperationResult, RpcError> {
         if signed.operation.network != self.node.view.genesis.network {
             return Err(unordered(&Unordered::WrongNetwork {
                 got: signed.operation.network.0,
@@ -107,23 +117,40 @@ impl Objects {
         let Done { id, ordinal, outcome } = done;
         let answer = HexBytes(outcome.map_err(|failure| failed(&failure, ordinal))?);
         let (shard, guest) = (self.node.id().shard.into(), is_guest.then_some(true));
-        Ok(schema::OperationResult { id: id.0.into(), shard, ordinal: Decimal(ordinal), answer, guest })
+        Ok(schema::OperationResult {
+            id: id.0.into(),
+            shard,
+            ordinal: Decimal(ordinal),
+            answer,
+            guest,
+        })
     }
 
-    pub(crate) async fn simulate(&self, params: schema::SimulateQuery) -> Result<schema::Simulation, RpcError> {
+    pub(crate) async fn simulate(
+        &self,
+        params: schema::SimulateQuery,
+    ) -> Result<schema::Simulation, RpcError> {
         if self.node.view.genesis.is_closed() {
-            let text =
-                "this network is closed, so it simulates no calls: they could probe an object without leaving a trace";
+            let text = "this network is closed, so it simulates no calls: they could probe an \
+                        object without leaving a trace";
             return Err(RpcError::new(ErrorKind::AccessDenied, text));
         }
         let (object, node) = (self.node.address(&params.object)?, self.node.clone());
         self.objects_with(&object).await?;
         // These bytes are too short for a key, so nobody has this address.
-        let caller = context::viewer().unwrap_or_else(|| Address(smt_types::hash::hash(Domain::Address, b"nobody").0));
+        let caller = context::viewer()
+            .unwrap_or_else(|| Address(smt_types::hash::hash(Domain::Address, b"nobody").0));
         let run = move || {
-            let (live, fuel) = (node.handle.live_objects()?, params.fuel.map_or(MAX_REGISTRY_FUEL, |fuel| fuel.0));
-            let attempt =
-                Attempt { object, caller, method: params.method, arguments: &params.arguments.0, fuel, expires_us: 0 };
+            let (live, fuel) =
+                (node.handle.live_objects()?, params.fuel.map_or(MAX_REGISTRY_FUEL, |fuel| fuel.0));
+            let attempt = Attempt {
+                object,
+                caller,
+                method: params.method,
+                arguments: &params.arguments.0,
+                fuel,
+                expires_us: 0,
+            };
             let tried = live.simulate(attempt, node.time_for_calls_us(&live));
             let tried = tried.ok_or_else(|| unordered(&Unordered::UnknownObject))?;
             let price = live.limits().prices.and_then(|prices| prices.price_of_gas(tried.gas));
@@ -139,35 +166,56 @@ impl Objects {
         getters::run(Turn::trials(), run).await?
     }
 
-    pub(crate) async fn get_operation(&self, params: schema::OperationQuery) -> Result<OperationRecord, RpcError> {
+    pub(crate) async fn get_operation(
+        &self,
+        params: schema::OperationQuery,
+    ) -> Result<OperationRecord, RpcError> {
         let id = OperationId(smt_types::Digest(params.id.0));
         let object = params.object.map(|object| self.node.address(&object)).transpose()?;
         if let Some(object) = &object {
             self.objects_with(object).await?;
         }
-        let unknown = || RpcError::new(ErrorKind::UnknownOperation, format!("operation {id} has not run here"));
+        let unknown = || {
+            RpcError::new(ErrorKind::UnknownOperation, format!("operation {id} has not run here"))
+        };
         let (ordinal, _) = stored::outcome(&self.node.committed(), &id).ok_or_else(unknown)?;
         self.newest_log().await?.operation_at(ordinal, object).ok_or_else(unknown)
     }
 
-    pub(crate) async fn get_operation_at(&self, params: schema::OrdinalQuery) -> Result<OperationRecord, RpcError> {
+    pub(crate) async fn get_operation_at(
+        &self,
+        params: schema::OrdinalQuery,
+    ) -> Result<OperationRecord, RpcError> {
         let log = self.newest_log().await?;
-        let found = getters::run(Turn::Ordinals, move || log.operation_at(params.ordinal.0, None)).await?;
-        found.ok_or_else(|| RpcError::new(ErrorKind::UnknownOperation, "no operation with this ordinal is here"))
+        let found =
+            getters::run(Turn::Ordinals, move || log.operation_at(params.ordinal.0, None)).await?;
+        found.ok_or_else(|| {
+            RpcError::new(ErrorKind::UnknownOperation, "no operation with this ordinal is here")
+        })
     }
 
-    pub(crate) async fn get_operations(&self, params: schema::OperationsQuery) -> Result<schema::Operations, RpcError> {
+    pub(crate) async fn get_operations(
+        &self,
+        params: schema::OperationsQuery,
+    ) -> Result<schema::Operations, RpcError> {
         let object = self.node.address(&params.object)?;
         let ran = self.end_of_log(object, params.from.filter(|_| params.before.is_none())).await?;
-        let (limit, end) =
-            (usize::try_from(params.page_size()).unwrap_or(usize::MAX), ordinal(ran.saturating_add(1), 0));
+        let (limit, end) = (
+            usize::try_from(params.page_size()).unwrap_or(usize::MAX),
+            ordinal(ran.saturating_add(1), 0),
+        );
         let from = params.from.map_or(0, |from| from.0).max(ordinal(1, 0));
         if let Some(before) = params.before {
             // The index would lead across a gap in the log as if nothing had happened in it.
-            let from = from.max(ordinal(stored::fetched_position(&self.node.committed()).saturating_add(1), 0));
+            let from = from.max(ordinal(
+                stored::fetched_position(&self.node.committed()).saturating_add(1),
+                0,
+            ));
             let log = self.newest_log().await?;
-            return getters::run(Turn::Scans(object), move || log.page_back(object, from..before.0.min(end), limit))
-                .await?;
+            return getters::run(Turn::Scans(object), move || {
+                log.page_back(object, from..before.0.min(end), limit)
+            })
+            .await?;
         }
         // Another replica may be ahead of this one.
         let from = if from == u64::MAX { end } else { from };
@@ -176,20 +224,33 @@ impl Objects {
             return Ok(schema::Operations { operations: Vec::new(), next: Decimal(from) });
         }
         let log = self.newest_log().await?;
-        let page = getters::run(Turn::Scans(object), move || log.page(object, from, ran, limit)).await?;
+        let page =
+            getters::run(Turn::Scans(object), move || log.page(object, from, ran, limit)).await?;
         page.ok_or_else(|| {
-            node::pruned("older operations were deleted here, or never fetched", self.node.first_in_store())
+            node::pruned(
+                "older operations were deleted here, or never fetched",
+                self.node.first_in_store(),
+            )
         })
     }
 
-    /// The last entry that has run here. An object that is gone is unknown, unless it has operations from the ordinal `unread` on:
-    /// its followers still get those, including the call that destroyed it.
-    async fn end_of_log(&self, object: Address, unread: Option<Decimal<u64>>) -> Result<u64, RpcError> {
+    /// The last entry that has run here. An object that is gone is unknown, unless it has
+    /// operations from the ordinal `unread` on: its followers still get those, including the call
+    /// that destroyed it.
+    async fn end_of_log(
+        &self,
+        object: Address,
+        unread: Option<Decimal<u64>>,
+    ) -> Result<u64, RpcError> {
         match (self.objects_with(&object).await, unread) {
             (Err(unknown), Some(from)) if unknown.kind == ErrorKind::UnknownObject => {
                 let ran = self.node.handle.live_objects()?.ran();
                 let rest = from.0..ordinal(ran.saturating_add(1), 0);
-                if self.newest_log().await?.positions(object, &rest, 1)?.is_empty() { Err(unknown) } else { Ok(ran) }
+                if self.newest_log().await?.positions(object, &rest, 1)?.is_empty() {
+                    Err(unknown)
+                } else {
+                    Ok(ran)
+                }
             }
             (live, _) => Ok(live?.ran()),
         }
@@ -203,7 +264,10 @@ impl Objects {
         Log { handle: self.node.handle.clone(), hrp: self.node.view.hrp(), newest }
     }
 
-    pub(crate) async fn read_object(&self, params: schema::ReadObject) -> Result<schema::ObjectAnswer, RpcError> {
+    pub(crate) async fn read_object(
+        &self,
+        params: schema::ReadObject,
+    ) -> Result<schema::ObjectAnswer, RpcError> {
         let (newest, queried) = self.read(params).await?;
         Ok(schema::ObjectAnswer {
             answer: HexBytes(answer_of(&queried, newest, context::viewer())?),
@@ -216,25 +280,44 @@ impl Objects {
         self.node.check_fresh()?;
         let (ordinal, queried) = self.read(read).await?;
         let outcome = answer_of(&queried, ordinal, context::viewer()).map(HexBytes);
-        let reads = queried.reads.ranges().iter().cloned().map(|(first, last)| (HexBytes(first), HexBytes(last)));
-        Ok(Evaluation { ordinal, outcome, reads: reads.collect(), has_read_caller: queried.has_read_caller })
+        let reads = queried
+            .reads
+            .ranges()
+            .iter()
+            .cloned()
+            .map(|(first, last)| (HexBytes(first), HexBytes(last)));
+        Ok(Evaluation {
+            ordinal,
+            outcome,
+            reads: reads.collect(),
+            has_read_caller: queried.has_read_caller,
+        })
     }
 
     /// Runs several watched getters of an object on one state.
     pub(crate) async fn evaluate_all(&self, request: Getters) -> Result<Evaluations, RpcError> {
         self.node.check_fresh()?;
         self.until_ran(position_of(request.after).0).await?;
-        let (object, objects, runner) = (Address(request.object), self.node.handle.objects.clone(), self.runner());
+        let (object, objects, runner) =
+            (Address(request.object), self.node.handle.objects.clone(), self.runner());
         let run = move || {
             let (live, began) = (objects.borrow().clone(), Instant::now());
             let (ordinal, mut outcomes, mut bytes) = (live.last_ordinal(), Vec::new(), 0_usize);
             for Getter { method, arguments, caller } in request.getters {
                 if bytes > TOGETHER_BYTES || began.elapsed() > TOGETHER {
-                    return Err(RpcError::new(ErrorKind::ResponseTooLarge, "these getters are too many for one call"));
+                    return Err(RpcError::new(
+                        ErrorKind::ResponseTooLarge,
+                        "these getters are too many for one call",
+                    ));
                 }
                 let caller = caller.map(Address);
-                let queried = runner(&live, Arc::new(Query { object, method, arguments: arguments.0, caller }))?;
-                bytes = bytes.saturating_add(queried.outcome.as_ref().map_or_else(|error| error.text.len(), Vec::len));
+                let queried = runner(
+                    &live,
+                    Arc::new(Query { object, method, arguments: arguments.0, caller }),
+                )?;
+                bytes = bytes.saturating_add(
+                    queried.outcome.as_ref().map_or_else(|error| error.text.len(), Vec::len),
+                );
                 outcomes.push(answer_of(&queried, ordinal, caller).map(HexBytes));
             }
             Ok(Evaluations { ordinal, outcomes })
@@ -261,14 +344,16 @@ impl Objects {
         .await
     }
 
-    /// The last ordinal of the newest state, and a getter's answer in it. The getter runs only if the cache lacks that answer.
+    /// The last ordinal of the newest state, and a getter's answer in it. The getter runs only if
+    /// the cache lacks that answer.
     pub(crate) async fn query(&self, query: Arc<Query>) -> Result<(u64, Arc<Queried>), RpcError> {
         let live = self.node.handle.live_objects()?;
         if let Some(queried) = self.cache.get(&query, live.journal(), CHECKED_AT_ONCE) {
             return Ok((live.last_ordinal(), queried));
         }
         drop(live);
-        let (turn, objects, runner) = (Turn::Getters(query.object), self.node.handle.objects.clone(), self.runner());
+        let (turn, objects, runner) =
+            (Turn::Getters(query.object), self.node.handle.objects.clone(), self.runner());
         let run = move || {
             // Taken only now, so that calls that wait keep no old state in memory.
             let live = objects.borrow().clone();
@@ -277,15 +362,25 @@ impl Objects {
         getters::run(turn, run).await?
     }
 
-    /// A function for the threads for getters. It takes an answer from the cache, or else runs the getter.
-    fn runner(&self) -> impl Fn(&LiveObjects, Arc<Query>) -> Result<Arc<Queried>, RpcError> + use<> {
-        let (clock, cache, cut_us) = (self.node.view.clock, self.cache.clone(), self.node.handle.pulse().cut_us);
+    /// A function for the threads for getters. It takes an answer from the cache, or else runs the
+    /// getter.
+    fn runner(
+        &self,
+    ) -> impl Fn(&LiveObjects, Arc<Query>) -> Result<Arc<Queried>, RpcError> + use<> {
+        let (clock, cache, cut_us) =
+            (self.node.view.clock, self.cache.clone(), self.node.handle.pulse().cut_us);
         move |live, query| {
             let queried = cache.get(&query, live.journal(), usize::MAX).or_else(|| {
-                // The shard's time may be ahead of this clock, and a getter must not see a time before one that a mutator has stored.
+                // The shard's time may be ahead of this clock, and a getter must not see a time
+                // before one that a mutator has stored.
                 let time_us = clock.now().max(cut_us).max(live.time_us());
-                let queried =
-                    Arc::new(live.query(&query.object, query.method, &query.arguments, time_us, query.caller)?);
+                let queried = Arc::new(live.query(
+                    &query.object,
+                    query.method,
+                    &query.arguments,
+                    time_us,
+                    query.caller,
+                )?);
                 cache.insert(query, live.ran(), queried.clone());
                 Some(queried)
             });
@@ -293,18 +388,25 @@ impl Objects {
         }
     }
 
-    pub(crate) async fn get_object(&self, params: schema::ObjectQuery) -> Result<schema::ObjectInfo, RpcError> {
+    pub(crate) async fn get_object(
+        &self,
+        params: schema::ObjectQuery,
+    ) -> Result<schema::ObjectInfo, RpcError> {
         let object = self.node.address(&params.object)?;
         let live = self.objects_with(&object).await?;
         let unknown = || unordered(&Unordered::UnknownObject);
-        let (description, instance) = (live.description(&object).ok_or_else(unknown)?, live.instance(&object));
+        let (description, instance) =
+            (live.description(&object).ok_or_else(unknown)?, live.instance(&object));
         let hrp = self.node.view.hrp();
         let (mut program, mut owner, mut upgrade, mut upgrade_error) = (None, None, None, None);
         let sealed = instance.as_ref().is_none_or(|instance| instance.is_sealed);
         if let Some(instance) = instance {
             program = Some(instance.program.into());
             owner = Some(smt_api::convert::address_text(&instance.owner, hrp));
-            upgrade = instance.upgrade.filter(|upgrade| !upgrade.is_open()).map(|upgrade| upgrade.program.into());
+            upgrade = instance
+                .upgrade
+                .filter(|upgrade| !upgrade.is_open())
+                .map(|upgrade| upgrade.program.into());
             upgrade_error = Some(instance.error).filter(|error| !error.is_empty());
         }
         let (balance, scheduled) = (Decimal(live.balance(&object).0), live.scheduled(&object));
@@ -321,8 +423,10 @@ impl Objects {
             balance,
             scheduled,
             pending: live.pending(&object),
-            failed_replies: Some(node::reading(live.pending(&object) as usize, || failed_replies(&live, &object, hrp)))
-                .filter(|all| !all.is_empty()),
+            failed_replies: Some(node::reading(live.pending(&object) as usize, || {
+                failed_replies(&live, &object, hrp)
+            }))
+            .filter(|all| !all.is_empty()),
             sealed,
             program,
             owner,
@@ -332,12 +436,19 @@ impl Objects {
         })
     }
 
-    pub(crate) async fn get_program(&self, params: schema::ProgramQuery) -> Result<schema::ProgramReply, RpcError> {
+    pub(crate) async fn get_program(
+        &self,
+        params: schema::ProgramQuery,
+    ) -> Result<schema::ProgramReply, RpcError> {
         let live = self.node.handle.live_objects()?;
         let program = smt_types::Digest(params.program.0);
         // It does not repeat the hash, because a secret key in the wrong place looks like one.
-        let unknown =
-            || RpcError::new(ErrorKind::UnknownProgram, "no program with this hash was published in this shard");
+        let unknown = || {
+            RpcError::new(
+                ErrorKind::UnknownProgram,
+                "no program with this hash was published in this shard",
+            )
+        };
         Ok(schema::ProgramReply { module: HexBytes(live.program(&program).ok_or_else(unknown)?) })
     }
 
@@ -355,7 +466,8 @@ impl Objects {
             bytes: PAGE_BYTES,
         };
         let entries = tokio::task::block_in_place(|| live.select(&object, selection));
-        let entry = |(key, value)| schema::StateEntry { key: HexBytes(key), value: HexBytes(value) };
+        let entry =
+            |(key, value)| schema::StateEntry { key: HexBytes(key), value: HexBytes(value) };
         let entries = entries.into_iter().map(entry).collect();
         Ok(schema::ObjectState { entries, ordinal: Decimal(live.last_ordinal()) })
     }
@@ -374,27 +486,41 @@ impl Objects {
         getters::run(Turn::Scans(object), list).await
     }
 
-    pub(crate) async fn replay_operation(&self, params: schema::ReplayQuery) -> Result<schema::Replayed, RpcError> {
+    pub(crate) async fn replay_operation(
+        &self,
+        params: schema::ReplayQuery,
+    ) -> Result<schema::Replayed, RpcError> {
         let (object, number) = (self.node.address(&params.object)?, params.ordinal.0);
         self.objects_with(&object).await?;
         let (position, _) = position_of(number);
         // One at a time, because each keeps an old state in memory.
         let _turn = self.replay_lock.lock().await;
-        let found =
-            self.node.ask(move |replica, _| (replica.log_head().term, replica.ledger().objects_before(position)));
+        let found = self.node.ask(move |replica, _| {
+            (replica.log_head().term, replica.ledger().objects_before(position))
+        });
         let (newest, before) = found.await?;
         let unknown = || {
-            let text = format!("no operation of this object has the ordinal {number}, or it is no longer here");
+            let text = format!(
+                "no operation of this object has the ordinal {number}, or it is no longer here"
+            );
             RpcError::new(ErrorKind::UnknownOperation, text)
         };
         let log = self.log(newest);
         let operation = log.operation_at(number, Some(object)).ok_or_else(unknown)?;
-        let forgotten =
-            || node::pruned("the state before that operation is no longer in memory", self.node.first_in_store());
+        let forgotten = || {
+            node::pruned(
+                "the state before that operation is no longer in memory",
+                self.node.first_in_store(),
+            )
+        };
         let before = before.ok_or_else(forgotten)?;
         let replay = move || {
             let positions = before.ran().saturating_add(1)..=position;
-            before.replay(positions.map_while(|position| Some(log.entry(position)?.0)), number, object)
+            before.replay(
+                positions.map_while(|position| Some(log.entry(position)?.0)),
+                number,
+                object,
+            )
         };
         let replay = getters::run(Turn::Replays, replay).await?.ok_or_else(unknown)?;
         let touched = |(key, before, after): Touched| schema::Touched {
@@ -413,15 +539,20 @@ impl Objects {
             return Ok(());
         }
         self.node.handle.push(Job::Await(position)).await?;
-        if let Ok(Ok(_)) = tokio::time::timeout(BEHIND, live.wait_for(|live| live.ran() >= position)).await {
+        if let Ok(Ok(_)) =
+            tokio::time::timeout(BEHIND, live.wait_for(|live| live.ran() >= position)).await
+        {
             return Ok(());
         }
         let ran = live.borrow().ran();
-        let text = format!("this replica has run entry {ran} of the log, not {position} yet: try another one");
+        let text = format!(
+            "this replica has run entry {ran} of the log, not {position} yet: try another one"
+        );
         Err(RpcError::new(ErrorKind::Behind, text))
     }
 
-    /// The live objects, if there is one at this address. Another replica may have created it a moment ago.
+    /// The live objects, if there is one at this address. Another replica may have created it a
+    /// moment ago.
     pub(crate) async fn objects_with(&self, object: &Address) -> Result<LiveObjects, RpcError> {
         let known = self.node.handle.live_objects()?;
         if known.has(object) {
@@ -435,8 +566,9 @@ impl Objects {
         if known.has(object) { Ok(known) } else { Err(unordered(&Unordered::UnknownObject)) }
     }
 
-    /// Confirms the state before a request is refused for good. Nobody pays for the entry of the log that this takes. So under a flood, the
-    /// refusals wait for a common moment, and share their confirmation.
+    /// Confirms the state before a request is refused for good. Nobody pays for the entry of the
+    /// log that this takes. So under a flood, the refusals wait for a common moment, and share
+    /// their confirmation.
     async fn confirm_refusal(&self) -> Result<(), RpcError> {
         let wait = {
             let (mut rested, now) = (crate::lock(&self.refusals_rested), Instant::now());
@@ -453,14 +585,26 @@ impl Objects {
 
     /// Waits until this replica has run everything that was answered to anybody before.
     async fn confirm(&self) -> Result<(), RpcError> {
-        let late = |_| RpcError::new(ErrorKind::Timeout, "no quorum has confirmed this replica's state in time");
-        match tokio::time::timeout(CONFIRM, self.node.handle.confirm()).await.map_err(late)?.ok_or_else(paused)? {
+        let late = |_| {
+            RpcError::new(
+                ErrorKind::Timeout,
+                "no quorum has confirmed this replica's state in time",
+            )
+        };
+        match tokio::time::timeout(CONFIRM, self.node.handle.confirm())
+            .await
+            .map_err(late)?
+            .ok_or_else(paused)?
+        {
             Outcome::Core(Err(error)) => Err(unordered(&error)),
             _ => Ok(()),
         }
     }
 
-    pub(crate) async fn get_quota(&self, params: schema::ByAddress) -> Result<schema::QuotaInfo, RpcError> {
+    pub(crate) async fn get_quota(
+        &self,
+        params: schema::ByAddress,
+    ) -> Result<schema::QuotaInfo, RpcError> {
         let holder = self.node.address(&params.address)?;
         let live = self.node.handle.live_objects()?;
         let quota = live.quota(&holder);
@@ -472,15 +616,28 @@ impl Objects {
             capacity_bytes: Decimal(live.capacity(&holder)),
             units_in_use: live.units_in_use(),
             price: live.unit_price().map(|price| Decimal(price.0)),
-            programs: live.uploads(&holder, QUOTA_PROGRAMS_MAX).into_iter().map(Into::into).collect(),
+            programs: live
+                .uploads(&holder, QUOTA_PROGRAMS_MAX)
+                .into_iter()
+                .map(Into::into)
+                .collect(),
         })
     }
 
-    pub(crate) async fn get_gas(&self, params: schema::ByAddress) -> Result<schema::GasInfo, RpcError> {
-        let (address, live) = (self.node.address(&params.address)?, self.node.handle.live_objects()?);
+    pub(crate) async fn get_gas(
+        &self,
+        params: schema::ByAddress,
+    ) -> Result<schema::GasInfo, RpcError> {
+        let (address, live) =
+            (self.node.address(&params.address)?, self.node.handle.live_objects()?);
         let sponsor = live.sponsor(&address);
         let gas = live.gas(&sponsor);
-        let guests = live.funds(&address, &Address::default(), Payer::Object, self.node.time_for_calls_us(&live));
+        let guests = live.funds(
+            &address,
+            &Address::default(),
+            Payer::Object,
+            self.node.time_for_calls_us(&live),
+        );
         let of_object = |gas| Decimal(if address.is_object() { gas } else { 0 });
         Ok(schema::GasInfo {
             address: params.address,
@@ -494,7 +651,10 @@ impl Objects {
         })
     }
 
-    pub(crate) async fn get_object_proof(&self, params: schema::ObjectProofQuery) -> Result<schema::Proof, RpcError> {
+    pub(crate) async fn get_object_proof(
+        &self,
+        params: schema::ObjectProofQuery,
+    ) -> Result<schema::Proof, RpcError> {
         let object = self.node.address(&params.object)?;
         // The address of zeros has the first shard's own rows, such as the log's time.
         if object != Address::default() {
@@ -506,10 +666,21 @@ impl Objects {
 
 fn failed_replies(live: &LiveObjects, object: &Address, hrp: Hrp) -> Vec<schema::FailedReply> {
     let failed = |(number, pending): (Seq, Pending)| {
-        let ((method, ordinal, kind), to) = (pending.failed?, smt_api::convert::address_text(&pending.to, hrp));
-        Some(schema::FailedReply { number: Decimal(number.0), to, method, kind, ordinal: Decimal(ordinal) })
+        let ((method, ordinal, kind), to) =
+            (pending.failed?, smt_api::convert::address_text(&pending.to, hrp));
+        Some(schema::FailedReply {
+            number: Decimal(number.0),
+            to,
+            method,
+            kind,
+            ordinal: Decimal(ordinal),
+        })
     };
-    live.pending_messages(object).take(PENDING_SCANNED_MAX).filter_map(failed).take(FAILED_LISTED_MAX).collect()
+    live.pending_messages(object)
+        .take(PENDING_SCANNED_MAX)
+        .filter_map(failed)
+        .take(FAILED_LISTED_MAX)
+        .collect()
 }
 
 fn next_calls(live: &LiveObjects, object: &Address) -> schema::ScheduledCalls {

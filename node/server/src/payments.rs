@@ -1,4 +1,5 @@
-//! Submits payments of any shards: sorts them by home shard, submits or forwards them, and returns the results in order.
+//! Submits payments of any shards: sorts them by home shard, submits or forwards them, and returns
+//! the results in order.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -39,7 +40,8 @@ use submit::Gateway;
 
 /// Most payments with long memos that are forwarded together.
 const CALLS_PER_SUBMIT: usize = 100;
-const _: () = assert!(CALLS_PER_SUBMIT * MAX_PAYMENT_BYTES + 1024 < smt_gossip::OTHER_REQUEST_BYTES_MAX);
+const _: () =
+    assert!(CALLS_PER_SUBMIT * MAX_PAYMENT_BYTES + 1024 < smt_gossip::OTHER_REQUEST_BYTES_MAX);
 
 /// Items of a request by their shards, each with its index in the request.
 type ByShard<T> = BTreeMap<ShardAddress, Vec<(usize, T)>>;
@@ -58,9 +60,11 @@ impl Payments {
         self.submit_all(vec![payment], wait).await.pop().unwrap_or_else(|| Err(no_result()))
     }
 
-    /// Submits payments, and waits for a stage until the deadline. Returns the results in the order of the request.
+    /// Submits payments, and waits for a stage until the deadline. Returns the results in the order
+    /// of the request.
     pub(crate) async fn submit_all(&self, payments: Vec<HexBytes>, wait: WaitFor) -> Vec<Outcome> {
-        let (mut outcomes, mut homes, mut payees) = (BTreeMap::new(), ByShard::new(), BTreeMap::new());
+        let (mut outcomes, mut homes, mut payees) =
+            (BTreeMap::new(), ByShard::new(), BTreeMap::new());
         for (index, bytes) in payments.into_iter().enumerate() {
             let payment = match self.decode(&bytes) {
                 Ok(payment) => payment,
@@ -73,8 +77,8 @@ impl Payments {
             self.forwarder.homes.note(&payment.id().0.0, home);
             if wait == WaitFor::Credited {
                 // Within one shard, a payment can be spent as soon as it is applied.
-                let payee =
-                    Some(payment.payment().payment.payee.shard(self.node.level())).filter(|payee| *payee != home);
+                let payee = Some(payment.payment().payment.payee.shard(self.node.level()))
+                    .filter(|payee| *payee != home);
                 payees.extend(payee.map(|payee| (index, (payee, payment.id()))));
             }
             homes.entry(home).or_default().push((index, payment));
@@ -94,34 +98,52 @@ impl Payments {
 
     fn decode(&self, bytes: &HexBytes) -> Result<Submission, RpcError> {
         let payment = Submission::from(smt_api::convert::signed_payment(bytes)?);
-        smt_api::convert::check_payment(payment.payment(), &payment.slot().payer, self.node.view.genesis.network)?;
+        smt_api::convert::check_payment(
+            payment.payment(),
+            &payment.slot().payer,
+            self.node.view.genesis.network,
+        )?;
         Ok(payment)
     }
 
     /// Submits the payments of one shard.
-    async fn submit_to(&self, home: ShardAddress, payments: Vec<Submission>, wait: WaitFor) -> Vec<Outcome> {
+    async fn submit_to(
+        &self,
+        home: ShardAddress,
+        payments: Vec<Submission>,
+        wait: WaitFor,
+    ) -> Vec<Outcome> {
         if self.node.is_replica_of(home) {
             return self.gateway.submit(payments, wait).await;
         }
         // Calls are several times as long as plain payments, so fewer of them fit into a request.
-        let has_calls = payments.iter().any(|payment| payment.payment().payment.memo.len() > MAX_MEMO_BYTES);
+        let has_calls =
+            payments.iter().any(|payment| payment.payment().payment.memo.len() > MAX_MEMO_BYTES);
         let parts = payments
             .chunks(if has_calls { CALLS_PER_SUBMIT } else { PAYMENTS_MAX })
             .map(|part| self.forward(home, part, wait));
         join_all(parts).await.into_iter().flatten().collect()
     }
 
-    async fn forward(&self, home: ShardAddress, part: &[Submission], wait: WaitFor) -> Vec<Outcome> {
-        let payments = Bounded::truncated(part.iter().map(|payment| payment.payment().clone()).collect());
+    async fn forward(
+        &self,
+        home: ShardAddress,
+        part: &[Submission],
+        wait: WaitFor,
+    ) -> Vec<Outcome> {
+        let payments =
+            Bounded::truncated(part.iter().map(|payment| payment.payment().clone()).collect());
         let request = Request::new(SUBMIT, Submit { wait, payments }.to_bytes());
         let outcomes = match self.forwarder.ask_shard::<SubmittedAll>(home, &request).await {
             Ok(reply) if reply.outcomes.len() == part.len() => reply.outcomes,
             reply => return vec![Err(reply.err().unwrap_or_else(no_result)); part.len()],
         };
         let outcome = |outcome: SubmitOutcome| match outcome.into_result() {
-            // `overloaded` promises that nothing was kept, but another replica may have taken the payment.
+            // `overloaded` promises that nothing was kept, but another replica may have taken the
+            // payment.
             Err(error) if error.kind == ErrorKind::Overloaded && request.holders() > 1 => {
-                let text = "one replica is full and another has not answered, so the outcome is unknown";
+                let text =
+                    "one replica is full and another has not answered, so the outcome is unknown";
                 Err(RpcError::new(ErrorKind::ShardUnavailable, text))
             }
             outcome => outcome,
@@ -129,8 +151,13 @@ impl Payments {
         outcomes.into_iter().map(outcome).collect()
     }
 
-    /// Waits until the final payments are credited. `payees` has the payee's shard and the id of those that leave their shard.
-    async fn wait_credited(&self, outcomes: &mut [Outcome], payees: &BTreeMap<usize, (ShardAddress, PaymentId)>) {
+    /// Waits until the final payments are credited. `payees` has the payee's shard and the id of
+    /// those that leave their shard.
+    async fn wait_credited(
+        &self,
+        outcomes: &mut [Outcome],
+        payees: &BTreeMap<usize, (ShardAddress, PaymentId)>,
+    ) {
         let mut waits = ByShard::new();
         for (index, outcome) in outcomes.iter_mut().enumerate() {
             let Ok(submitted) = outcome else { continue };
@@ -152,15 +179,20 @@ impl Payments {
                     Ok(None) => *outcome = Err(submit::too_late().at_stage(submitted.stage)),
                     // The payment is final, so its client must not be told that nothing was kept.
                     Err(error) => {
-                        let text = format!("the payment is final, but its credit is unknown: {}", error.message);
-                        *outcome = Err(RpcError::new(ErrorKind::ShardUnavailable, text).at_stage(submitted.stage));
+                        let text = format!(
+                            "the payment is final, but its credit is unknown: {}",
+                            error.message
+                        );
+                        *outcome = Err(RpcError::new(ErrorKind::ShardUnavailable, text)
+                            .at_stage(submitted.stage));
                     }
                 }
             }
         }
     }
 
-    /// The epochs in which a shard has credited payments, with `None` for those that are not credited by the deadline.
+    /// The epochs in which a shard has credited payments, with `None` for those that are not
+    /// credited by the deadline.
     async fn credited_in(
         &self,
         shard: ShardAddress,

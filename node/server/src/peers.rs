@@ -30,7 +30,12 @@ pub(crate) struct Peers {
 
 impl Peers {
     pub(crate) fn new(router: Arc<Router>, clients: Handle) -> Peers {
-        Peers { mailboxes: Arc::new(Mailboxes::new(router.clone())), router, turns: Turns::default(), clients }
+        Peers {
+            mailboxes: Arc::new(Mailboxes::new(router.clone())),
+            router,
+            turns: Turns::default(),
+            clients,
+        }
     }
 
     /// The memory that is held for forwarded calls and their answers.
@@ -38,7 +43,8 @@ impl Peers {
         self.mailboxes.held_bytes()
     }
 
-    /// Takes a request of any kind. Never waits. Dropping a request tells its sender that there is no answer.
+    /// Takes a request of any kind. Never waits. Dropping a request tells its sender that there is
+    /// no answer.
     pub(crate) fn answer(&self, request: Forwarded) {
         let node = &self.router.node;
         if let Some(ask) = sync::Ask::decode(&request.body) {
@@ -53,7 +59,10 @@ impl Peers {
         } else {
             let (view, Forwarded { body, reply, .. }) = (node.view.clone(), request);
             self.clients.spawn(async move {
-                let records = serde_json::from_slice::<discovery::Ask>(&body).ok()?.answer(&view.records).ok()?;
+                let records = serde_json::from_slice::<discovery::Ask>(&body)
+                    .ok()?
+                    .answer(&view.records)
+                    .ok()?;
                 reply.send(serde_json::to_vec(&records).ok()?.into()).ok()
             });
         }

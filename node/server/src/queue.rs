@@ -1,12 +1,14 @@
-//! A queue of calls or answers between two nodes, in which light items pass heavy ones. An item's weight is its length, unless
-//! the caller gives it another one.
+//! A queue of calls or answers between two nodes, in which light items pass heavy ones. An item's
+//! weight is its length, unless the caller gives it another one.
 //!
-//! All clients of a node share its link to a replica. Honest calls and their answers are mostly short, so a stranger who fills the link
-//! with long ones delays only those that are as long as his.
+//! All clients of a node share its link to a replica. Honest calls and their answers are mostly
+//! short, so a stranger who fills the link with long ones delays only those that are as long as
+//! his.
 
 use std::collections::BTreeMap;
 
-/// Items up to this weight keep their order. Heavier ones keep it among those within the same power of two.
+/// Items up to this weight keep their order. Heavier ones keep it among those within the same power
+/// of two.
 const LIGHT: usize = 4 << 10;
 
 pub(crate) struct Queue<T> {
@@ -35,10 +37,13 @@ impl<T> Queue<T> {
 
     /// Removes one of the heaviest items, if it is in a class above that of `weight`.
     pub(crate) fn pop_heavier_than(&mut self, weight: usize) -> Option<T> {
-        Some(self.items.last_entry().filter(|heaviest| heaviest.key().0 > class(weight))?.remove().1)
+        Some(
+            self.items.last_entry().filter(|heaviest| heaviest.key().0 > class(weight))?.remove().1,
+        )
     }
 
-    /// Removes the items that fit into one message, and returns them in the order of their arrival. The first one always fits.
+    /// Removes the items that fit into one message, and returns them in the order of their arrival.
+    /// The first one always fits.
     pub(crate) fn take(&mut self, bytes_max: usize, count_max: usize) -> Vec<T> {
         let (mut taken, mut total) = (BTreeMap::new(), 0usize);
         while let Some(next) = self.items.first_entry().filter(|_| taken.len() < count_max) {
@@ -64,10 +69,15 @@ mod tests {
     #[test]
     fn short_items_pass_long_ones_only_if_not_all_fit() {
         let mut queue = Queue::new();
-        [90_000, 5_000, 300, 200, 60_000, 100].into_iter().for_each(|bytes| queue.push(bytes, bytes));
+        [90_000, 5_000, 300, 200, 60_000, 100]
+            .into_iter()
+            .for_each(|bytes| queue.push(bytes, bytes));
         assert_eq!(queue.take(usize::MAX, 1), [300]);
         assert_eq!(queue.take(10_000, 9), [5_000, 200, 100]);
-        assert_eq!([80_000, 60_000].map(|bytes| queue.pop_heavier_than(bytes)), [None, Some(90_000)]);
+        assert_eq!(
+            [80_000, 60_000].map(|bytes| queue.pop_heavier_than(bytes)),
+            [None, Some(90_000)]
+        );
         assert_eq!((queue.take(1, 9), queue.is_empty()), (vec![60_000], true));
     }
 }

@@ -1,8 +1,9 @@
 //! Decides which node answers a request, and calls the service that has the answer.
 //!
-//! Every endpoint serves all shards. It answers a request from the local replica, or forwards it to a replica of the right shard, which
-//! answers from its own data and never forwards it again. The method table says how a request names its shard. Only the methods that it
-//! marks as `Custom` have a function of their own here.
+//! Every endpoint serves all shards. It answers a request from the local replica, or forwards it to
+//! a replica of the right shard, which answers from its own data and never forwards it again. The
+//! method table says how a request names its shard. Only the methods that it marks as `Custom` have
+//! a function of their own here.
 
 pub(crate) mod access;
 
@@ -91,7 +92,12 @@ impl Router {
             accounts: accounts.clone(),
             gateway: gateway.clone(),
         });
-        let faucet = Arc::new(FaucetService { node: node(), forwarder: forward(), payments: payments.clone(), faucet });
+        let faucet = Arc::new(FaucetService {
+            node: node(),
+            forwarder: forward(),
+            payments: payments.clone(),
+            faucet,
+        });
         let objects = Arc::new(Objects::new(node(), paths.clone()));
         let (faucet_info, faucet_url) = faucet.info();
         let status = Arc::new(Status {
@@ -125,11 +131,14 @@ impl Router {
         }
     }
 
-    /// Answers a method from the local replica, unless that is too far behind for it, and as far as the viewer may see the answer.
+    /// Answers a method from the local replica, unless that is too far behind for it, and as far as
+    /// the viewer may see the answer.
     async fn answer_here<M: Local>(&self, params: M::Params) -> Result<M::Reply, RpcError> {
         let is_closed = self.node.view.genesis.is_closed();
         let answer = async {
-            if let Some(object) = M::owned(&params).filter(|_| is_closed).map(|object| self.node.address(object)) {
+            if let Some(object) =
+                M::owned(&params).filter(|_| is_closed).map(|object| self.node.address(object))
+            {
                 access::admit_owner(&self.objects, &object?).await?;
             }
             let mut reply = M::answer(self, params).await?;
@@ -154,8 +163,8 @@ impl Router {
         }
     }
 
-    /// The same for a method that reads account histories, which only some nodes may keep. `missed` is as in
-    /// [`Forwarder::ask_for_longest_past`].
+    /// The same for a method that reads account histories, which only some nodes may keep. `missed`
+    /// is as in [`Forwarder::ask_for_longest_past`].
     async fn answer_from_histories<M: Local>(
         &self,
         shard: ShardAddress,
@@ -169,7 +178,8 @@ impl Router {
         self.forwarder.ask_for_longest_past(shard, &Request::of::<M>(&params), missed).await
     }
 
-    /// Returns `answer`, unless its node has deleted that part of the past. Then it asks the shard's replicas, because one may have an archive.
+    /// Returns `answer`, unless its node has deleted that part of the past. Then it asks the
+    /// shard's replicas, because one may have an archive.
     async fn unless_pruned<M: MethodDef>(
         &self,
         shard: ShardAddress,
@@ -177,17 +187,21 @@ impl Router {
         answer: Result<M::Reply, RpcError>,
     ) -> Result<M::Reply, RpcError> {
         match answer {
-            Err(pruned) if pruned.kind == ErrorKind::Pruned => {
-                self.forwarder.ask_for_longest_past(shard, &Request::of::<M>(params), |_| 0).await.map_err(|_| pruned)
-            }
+            Err(pruned) if pruned.kind == ErrorKind::Pruned => self
+                .forwarder
+                .ask_for_longest_past(shard, &Request::of::<M>(params), |_| 0)
+                .await
+                .map_err(|_| pruned),
             answer => answer,
         }
     }
 
-    /// A follower has no votes from which to make a receipt, but its archive can prove an old payment.
+    /// A follower has no votes from which to make a receipt, but its archive can prove an old
+    /// payment.
     async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
         let shard = params.id.shard(self).await?;
-        let knows = if self.node.handle.past.may_have(&PaymentId::from(params.id).0) { CUTS } else { LIVE };
+        let knows =
+            if self.node.handle.past.may_have(&PaymentId::from(params.id).0) { CUTS } else { LIVE };
         let answer = self.answer_in::<methods::GetReceipt>(shard, knows, params.clone()).await;
         self.unless_pruned::<methods::GetReceipt>(shard, &params, answer).await
     }
@@ -196,32 +210,51 @@ impl Router {
         let shard = self.node.shard(&params.shard)?;
         let answer = match self.node.is_in(shard) {
             true => self.answer_here::<methods::GetEpochs>(params.clone()).await,
-            false => self.forwarder.ask_shard(shard, &Request::waiting(methods::GetEpochs::NAME, &params)).await,
+            false => {
+                self.forwarder
+                    .ask_shard(shard, &Request::waiting(methods::GetEpochs::NAME, &params))
+                    .await
+            }
         };
         self.unless_pruned::<methods::GetEpochs>(shard, &params, answer).await
     }
 
-    async fn submit_transactions(&self, params: schema::SubmitTransactions) -> Result<schema::SubmittedAll, RpcError> {
+    async fn submit_transactions(
+        &self,
+        params: schema::SubmitTransactions,
+    ) -> Result<schema::SubmittedAll, RpcError> {
         if self.node.level() == 0 {
-            // All payments belong to this shard. In larger networks, some may belong to shards with free queues.
+            // All payments belong to this shard. In larger networks, some may belong to shards with
+            // free queues.
             self.gateway.check_room(params.payments.len())?;
         }
         let (wait, timeout) = (params.wait_for(), params.timeout());
-        let outcomes = context::within(timeout, self.payments.submit_all(params.payments, wait)).await;
+        let outcomes =
+            context::within(timeout, self.payments.submit_all(params.payments, wait)).await;
         Ok(schema::SubmittedAll { outcomes: outcomes.into_iter().map(Into::into).collect() })
     }
 
-    async fn submit_operation(&self, operation: HexBytes) -> Result<schema::OperationResult, RpcError> {
+    async fn submit_operation(
+        &self,
+        operation: HexBytes,
+    ) -> Result<schema::OperationResult, RpcError> {
         let signed = signed_operation(&operation, MAX_OPERATION_BYTES)?;
         match signed.operation.object.shard(self.node.level()) {
             shard if self.node.is_replica_of(shard) => {
                 self.node.guard::<methods::SubmitOperation>(self.objects.operate(signed)).await
             }
-            shard => self.forwarder.offer(shard, &Request::new(forwarded::OPERATE, operation.0), is_unaccepted).await,
+            shard => {
+                self.forwarder
+                    .offer(shard, &Request::new(forwarded::OPERATE, operation.0), is_unaccepted)
+                    .await
+            }
         }
     }
 
-    async fn get_outcome(&self, params: schema::OutcomeQuery) -> Result<schema::MessageOutcome, RpcError> {
+    async fn get_outcome(
+        &self,
+        params: schema::OutcomeQuery,
+    ) -> Result<schema::MessageOutcome, RpcError> {
         if !self.node.address(&params.object)?.is_object() {
             return Err(RpcError::new(
                 ErrorKind::InvalidParams,
@@ -229,8 +262,14 @@ impl Router {
             ));
         }
         match self.node.home(&params.object)? {
-            shard if self.node.is_in(shard) => self.answer_here::<methods::GetOutcome>(params).await,
-            shard => self.forwarder.ask_shard(shard, &Request::waiting(methods::GetOutcome::NAME, &params)).await,
+            shard if self.node.is_in(shard) => {
+                self.answer_here::<methods::GetOutcome>(params).await
+            }
+            shard => {
+                self.forwarder
+                    .ask_shard(shard, &Request::waiting(methods::GetOutcome::NAME, &params))
+                    .await
+            }
         }
     }
 
@@ -246,23 +285,35 @@ impl Router {
     }
 
     /// Also notes the shards of the listed payments, which the client may look up next.
-    async fn get_account_history(&self, params: schema::AccountHistory) -> Result<schema::History, RpcError> {
+    async fn get_account_history(
+        &self,
+        params: schema::AccountHistory,
+    ) -> Result<schema::History, RpcError> {
         let shard = self.node.home(&params.address)?;
-        // Only a page at the oldest end of a history can leave out payments. Other pages fail with `pruned` instead.
-        let (is_forwards, is_from_start) = (params.after.is_some(), params.after.as_deref() == Some(""));
+        // Only a page at the oldest end of a history can leave out payments. Other pages fail with
+        // `pruned` instead.
+        let (is_forwards, is_from_start) =
+            (params.after.is_some(), params.after.as_deref() == Some(""));
         let missed = |page: &schema::History| {
             let is_oldest = if is_forwards { is_from_start } else { page.next.is_none() };
             page.first_epoch.filter(|_| is_oldest).map_or(0, |first| first.0)
         };
-        let history = self.answer_from_histories::<methods::GetAccountHistory>(shard, CUTS, params, missed).await?;
+        let history = self
+            .answer_from_histories::<methods::GetAccountHistory>(shard, CUTS, params, missed)
+            .await?;
         for entry in &history.entries {
-            let payer = self.node.home(&entry.counterparty).ok().filter(|_| entry.direction == schema::Direction::In);
+            let payer = self
+                .node
+                .home(&entry.counterparty)
+                .ok()
+                .filter(|_| entry.direction == schema::Direction::In);
             self.forwarder.homes.note(&entry.id.0, payer.unwrap_or(shard));
         }
         Ok(history)
     }
 
-    /// Answers a question about storage or gas. A key can have those in every shard, and gets the answer for this node's.
+    /// Answers a question about storage or gas. A key can have those in every shard, and gets the
+    /// answer for this node's.
     async fn ask_about_holder<M: Local<Params = schema::ByAddress>>(
         &self,
         params: M::Params,
@@ -273,13 +324,18 @@ impl Router {
         }
     }
 
-    async fn get_activity(&self, params: schema::ActivityQuery) -> Result<schema::Activity, RpcError> {
+    async fn get_activity(
+        &self,
+        params: schema::ActivityQuery,
+    ) -> Result<schema::Activity, RpcError> {
         let of_shard = |shard: ShardAddress| async move {
             let params = schema::ActivityQuery { shard: Some(shard.into()) };
             if self.node.is_replica_of(shard) {
                 return self.answer_here::<methods::GetActivity>(params).await;
             }
-            self.forwarder.ask_shard(shard, &Request::of::<methods::GetActivity>(&params).expecting(GATEWAY)).await
+            self.forwarder
+                .ask_shard(shard, &Request::of::<methods::GetActivity>(&params).expecting(GATEWAY))
+                .await
         };
         match params.shard {
             Some(shard) => of_shard(self.node.shard(&shard)?).await,
@@ -287,7 +343,8 @@ impl Router {
         }
     }
 
-    /// Asks the shard `home` for an operation, or else all shards that may have it. `by` names what identifies the operation.
+    /// Asks the shard `home` for an operation, or else all shards that may have it. `by` names what
+    /// identifies the operation.
     async fn find_operation<M: Local<Params: Clone + Sync>>(
         &self,
         home: Option<ShardAddress>,
@@ -307,22 +364,33 @@ impl Router {
         })
     }
 
-    async fn get_operation(&self, params: schema::OperationQuery) -> Result<schema::OperationRecord, RpcError> {
+    async fn get_operation(
+        &self,
+        params: schema::OperationQuery,
+    ) -> Result<schema::OperationRecord, RpcError> {
         if self.node.view.genesis.is_closed() {
-            // An id is a hash over the arguments, so the error must not tell a stranger whether the operation exists.
+            // An id is a hash over the arguments, so the error must not tell a stranger whether the
+            // operation exists.
             access::logged_in()?;
         }
         self.objects.get_operation(params).await
     }
 
     /// Answers a call that another node has forwarded. Returns the outcome in JSON.
-    pub(crate) fn serve<'a>(&'a self, call: &'a Call, is_guest: bool) -> BoxFuture<'a, Result<Vec<u8>, RpcError>> {
+    pub(crate) fn serve<'a>(
+        &'a self,
+        call: &'a Call,
+        is_guest: bool,
+    ) -> BoxFuture<'a, Result<Vec<u8>, RpcError>> {
         let (method, row) = (call.method.as_str(), methods::find(&call.method));
-        // Followers get what they need to serve their clients. That excludes proofs of payments, each of which may read a whole epoch.
+        // Followers get what they need to serve their clients. That excludes proofs of payments,
+        // each of which may read a whole epoch.
         let is_for_followers = forwarded::FOR_FOLLOWERS.contains(&method)
             || row.is_some_and(|row| row.forwarding == Forwarding::Followers);
         match row {
-            _ if is_guest && !is_for_followers => std::future::ready(Err(not_served(method))).boxed(),
+            _ if is_guest && !is_for_followers => {
+                std::future::ready(Err(not_served(method))).boxed()
+            }
             Some(_) => serve_method(self, method, &call.params),
             None => self.serve_internal(method, &call.params).boxed(),
         }
@@ -337,7 +405,12 @@ impl Router {
             }
             forwarded::OPERATE => {
                 let signed = signed_operation(&HexBytes(params.to_vec()), MAX_OPERATION_BYTES)?;
-                success(&self.node.guard::<methods::SubmitOperation>(self.objects.operate(signed)).await?)
+                success(
+                    &self
+                        .node
+                        .guard::<methods::SubmitOperation>(self.objects.operate(signed))
+                        .await?,
+                )
             }
             forwarded::EVALUATE => success(&self.objects.evaluate(decode(text(params)?)?).await?),
             forwarded::EVALUATE_ALL => success(&self.objects.evaluate_all(parse(params)?).await?),
@@ -346,7 +419,9 @@ impl Router {
             forwarded::TIMED => success(&self.monitor.timed().await),
             forwarded::TIME_TO_FINAL => success(&self.monitor.time_to_final(&parse(params)?)),
             forwarded::PROVEN => success(&self.proof_exchange.list_proofs(&parse(params)?)?),
-            forwarded::RECEIPTS => success(&self.receipts.for_replica(decode(text(params)?)?).await),
+            forwarded::RECEIPTS => {
+                success(&self.receipts.for_replica(decode(text(params)?)?).await)
+            }
             forwarded::CREDITED => {
                 let epoch = self.accounts.credited_epoch(&parse::<Hex32>(params)?.into()).await;
                 if epoch.is_none() {
@@ -357,7 +432,12 @@ impl Router {
             forwarded::WAIT_CREDITED => {
                 self.node.check_fresh()?;
                 let ids = decode::<schema::ByIds>(text(params)?)?.ids;
-                success(&self.accounts.wait_credited(&ids.into_iter().map(PaymentId::from).collect::<Vec<_>>()).await)
+                success(
+                    &self
+                        .accounts
+                        .wait_credited(&ids.into_iter().map(PaymentId::from).collect::<Vec<_>>())
+                        .await,
+                )
             }
             other => Err(not_served(other)),
         }
@@ -371,12 +451,18 @@ const CUTS: Knows = Node::is_in;
 
 /// A method that the local replica can answer.
 trait Local: Access {
-    fn answer(router: &Router, params: Self::Params) -> impl Future<Output = Result<Self::Reply, RpcError>> + Send;
+    fn answer(
+        router: &Router,
+        params: Self::Params,
+    ) -> impl Future<Output = Result<Self::Reply, RpcError>> + Send;
 }
 
 /// A method as clients call it, whatever its shard is.
 pub(crate) trait Routed: MethodDef {
-    fn call(router: &Router, params: Self::Params) -> impl Future<Output = Result<Self::Reply, RpcError>> + Send;
+    fn call(
+        router: &Router,
+        params: Self::Params,
+    ) -> impl Future<Output = Result<Self::Reply, RpcError>> + Send;
 }
 
 /// Implements a function of [`Local`] or of [`Routed`] for some methods.
@@ -473,7 +559,8 @@ implement!(Routed::call(router, params) {
 
 /// A parameter that names a shard.
 trait Home {
-    fn shard(&self, router: &Router) -> impl Future<Output = Result<ShardAddress, RpcError>> + Send;
+    fn shard(&self, router: &Router)
+    -> impl Future<Output = Result<ShardAddress, RpcError>> + Send;
 }
 
 impl Home for AddressText {
@@ -559,12 +646,16 @@ fn malformed(error: impl ToString) -> RpcError {
 }
 
 fn not_served(method: &str) -> RpcError {
-    RpcError::new(ErrorKind::UnknownMethod, format!("this node does not answer {method:.80?} for the node that asks"))
+    RpcError::new(
+        ErrorKind::UnknownMethod,
+        format!("this node does not answer {method:.80?} for the node that asks"),
+    )
 }
 
 /// The outcome of a forwarded call that has succeeded.
 fn success(reply: &impl Serialize) -> Result<Vec<u8>, RpcError> {
-    serde_json::to_vec(&Ok::<_, ()>(reply)).map_err(|error| RpcError::new(ErrorKind::Internal, error.to_string()))
+    serde_json::to_vec(&Ok::<_, ()>(reply))
+        .map_err(|error| RpcError::new(ErrorKind::Internal, error.to_string()))
 }
 
 /// The outcome of a forwarded call that has failed.

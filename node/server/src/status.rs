@@ -51,7 +51,8 @@ impl Status {
         let (view, node) = (&self.node.view, self.node.id());
         // The copy of the objects learns of new budgets only with the next entry of the log.
         let asked = self.node.ask(|replica, _| (replica.lamport(), replica.budgets())).await;
-        let (lamport, budgets) = asked.unwrap_or_else(|_| (Lamport(0), self.node.handle.objects.borrow().budgets()));
+        let (lamport, budgets) =
+            asked.unwrap_or_else(|_| (Lamport(0), self.node.handle.objects.borrow().budgets()));
         let health = self.signs().health();
         let committee = view.network.committee(node.shard);
         let text = |address| smt_api::convert::address_text(&address, view.hrp());
@@ -87,7 +88,10 @@ impl Status {
         })
     }
 
-    pub(crate) async fn get_time(&self, _: schema::ObjectQuery) -> Result<schema::ShardTime, RpcError> {
+    pub(crate) async fn get_time(
+        &self,
+        _: schema::ObjectQuery,
+    ) -> Result<schema::ShardTime, RpcError> {
         Ok(schema::ShardTime { time_us: Decimal(self.node.shard_time_us()) })
     }
 
@@ -106,13 +110,15 @@ impl Status {
     fn limits_info(&self, budgets: Budgets) -> schema::LimitsInfo {
         let (genesis, shard) = (&self.node.view.genesis, self.node.id().shard);
         let prices =
-            genesis.limits.prices.zip(genesis.fee_account(shard)).map(|(prices, account)| schema::PricesInfo {
-                fee: Decimal(prices.fee.0),
-                gas_per_fee: Decimal(FEE_GAS),
-                fee_account: smt_api::convert::address_text(&account, self.node.view.hrp()),
-                unit_price: Decimal(prices.unit_price.0),
-                units_max: prices.units_max,
-                unit_bytes: u32::try_from(UNIT_BYTES).unwrap_or(u32::MAX),
+            genesis.limits.prices.zip(genesis.fee_account(shard)).map(|(prices, account)| {
+                schema::PricesInfo {
+                    fee: Decimal(prices.fee.0),
+                    gas_per_fee: Decimal(FEE_GAS),
+                    fee_account: smt_api::convert::address_text(&account, self.node.view.hrp()),
+                    unit_price: Decimal(prices.unit_price.0),
+                    units_max: prices.units_max,
+                    unit_bytes: u32::try_from(UNIT_BYTES).unwrap_or(u32::MAX),
+                }
             });
         schema::LimitsInfo {
             fuel_per_second: Decimal(budgets.fuel_per_second),
@@ -139,7 +145,10 @@ impl Status {
         }
     }
 
-    pub(crate) async fn get_replica(&self, params: schema::ReplicaQuery) -> Result<schema::NodeInfo, RpcError> {
+    pub(crate) async fn get_replica(
+        &self,
+        params: schema::ReplicaQuery,
+    ) -> Result<schema::NodeInfo, RpcError> {
         let shard = self.node.shard(&params.shard)?;
         let node = NodeId { shard, replica: ReplicaIndex(params.replica) };
         if node == self.node.id() {
@@ -155,7 +164,8 @@ impl Status {
         let peers = status.iter().map(|peer| {
             let node = view.peer_book.node(&peer.peer);
             // A replica's own record says where it is now. The address book may be out of date.
-            let announced = node.and_then(|node| view.records.of(node)?.multiaddrs().into_iter().next());
+            let announced =
+                node.and_then(|node| view.records.of(node)?.multiaddrs().into_iter().next());
             schema::Peer {
                 peer_id: peer.peer.to_string(),
                 connected: peer.connected,
@@ -164,13 +174,18 @@ impl Status {
                 multiaddr: announced.as_ref().or(peer.addr.as_ref()).map(ToString::to_string),
                 shard: node.map(|node| node.shard.into()),
                 replica: node.map(|node| node.replica.0),
-                round_trip_us: peer.round_trip.map(|time| Decimal(u64::try_from(time.as_micros()).unwrap_or(u64::MAX))),
+                round_trip_us: peer
+                    .round_trip
+                    .map(|time| Decimal(u64::try_from(time.as_micros()).unwrap_or(u64::MAX))),
             }
         });
         Ok(schema::Peers { peers: peers.collect() })
     }
 
-    pub(crate) async fn get_bootnodes(&self, _: schema::Empty) -> Result<schema::Bootnodes, RpcError> {
+    pub(crate) async fn get_bootnodes(
+        &self,
+        _: schema::Empty,
+    ) -> Result<schema::Bootnodes, RpcError> {
         let records = self.node.view.records.page(district(self.node.id().shard), None);
         Ok(schema::Bootnodes { records: records.into_iter().map(HexBytes).collect() })
     }

@@ -1,7 +1,8 @@
-//! Starts and ends subscriptions. Each one sleeps until a [feed](crate::feeds) reports a change that may concern it.
+//! Starts and ends subscriptions. Each one sleeps until a [feed](crate::feeds) reports a change
+//! that may concern it.
 //!
-//! A subscription must not fall silent while its shard goes on. So it ends with `behind` if it is fed by this node and that is behind, or by
-//! another shard of which no replica can answer.
+//! A subscription must not fall silent while its shard goes on. So it ends with `behind` if it is
+//! fed by this node and that is behind, or by another shard of which no replica can answer.
 
 mod answers;
 mod epochs;
@@ -41,10 +42,13 @@ const SCAN: Duration = Duration::from_millis(20);
 /// Interval at which the node checks whether it is behind, for all subscriptions together.
 const BEHIND_LOOK: Duration = Duration::from_millis(500);
 
-/// Passes on the errors that end a subscription as `behind`, and leaves all other results to the caller.
+/// Passes on the errors that end a subscription as `behind`, and leaves all other results to the
+/// caller.
 fn unless_behind<T>(result: Result<T, RpcError>) -> Result<Result<T, RpcError>, RpcError> {
     match result {
-        Err(error) if matches!(error.kind, ErrorKind::Behind | ErrorKind::ShardUnavailable) => Err(error),
+        Err(error) if matches!(error.kind, ErrorKind::Behind | ErrorKind::ShardUnavailable) => {
+            Err(error)
+        }
         other => Ok(other),
     }
 }
@@ -69,7 +73,8 @@ impl Subscriptions {
         self.lookups.load(Ordering::Relaxed).wrapping_add(self.answers.runs.load(Ordering::Relaxed))
     }
 
-    /// Ends the subscriptions that this node feeds whenever it is behind. Runs until the task is aborted.
+    /// Ends the subscriptions that this node feeds whenever it is behind. Runs until the task is
+    /// aborted.
     pub(crate) async fn announce_behind(self: Arc<Self>) {
         loop {
             if self.node.behind().is_some() {
@@ -80,10 +85,18 @@ impl Subscriptions {
     }
 
     /// Sends the events of a topic to `sink` from now on.
-    pub(crate) async fn start(self: &Arc<Self>, request: schema::Subscribe, sink: EventSink) -> Result<(), RpcError> {
+    pub(crate) async fn start(
+        self: &Arc<Self>,
+        request: schema::Subscribe,
+        sink: EventSink,
+    ) -> Result<(), RpcError> {
         let (this, events) = (self.clone(), sink.clone());
-        let needs =
-            |what| RpcError::new(ErrorKind::InvalidParams, format!("topic {} needs {what}", request.topic.word()));
+        let needs = |what| {
+            RpcError::new(
+                ErrorKind::InvalidParams,
+                format!("topic {} needs {what}", request.topic.word()),
+            )
+        };
         if self.node.view.genesis.is_closed() && request.topic.audience() != Audience::Anyone {
             let object = request.address.clone().ok_or_else(|| needs("`address`"))?;
             let owner = GetObject::call(&self.router, schema::ObjectQuery { object }).await?.owner;
@@ -95,12 +108,21 @@ impl Subscriptions {
                 let shard = shard.unwrap_or(self.node.id().shard);
                 let from = request.from.map(|from| from.0);
                 if !self.node.is_in(shard) {
-                    // No shard has reached this epoch, but only a replica that is not behind reports that.
-                    let probe =
-                        schema::SnapshotQuery { shard: shard.into(), epoch: Some(Decimal(u64::MAX)), round: None };
-                    drop(unless_behind(self.router.forwarder.forward::<GetSnapshot>(shard, &probe).await)?);
+                    // No shard has reached this epoch, but only a replica that is not behind
+                    // reports that.
+                    let probe = schema::SnapshotQuery {
+                        shard: shard.into(),
+                        epoch: Some(Decimal(u64::MAX)),
+                        round: None,
+                    };
+                    drop(unless_behind(
+                        self.router.forwarder.forward::<GetSnapshot>(shard, &probe).await,
+                    )?);
                 }
-                (self.node.is_in(shard), async move { this.follow_epochs(shard, from, events).await }.boxed())
+                (
+                    self.node.is_in(shard),
+                    async move { this.follow_epochs(shard, from, events).await }.boxed(),
+                )
             }
             Topic::Stages => {
                 self.node.handle.events.subscribe(request.stages.unwrap_or_default(), events);
@@ -116,7 +138,8 @@ impl Subscriptions {
                 let is_here = self.node.is_replica_of(self.node.home(&address)?);
                 // Clients take a subscription that starts as a sign that the shard answers.
                 drop(unless_behind(
-                    GetAccount::call(&self.router, schema::ByAddress { address: address.clone() }).await,
+                    GetAccount::call(&self.router, schema::ByAddress { address: address.clone() })
+                        .await,
                 )?);
                 (is_here, async move { this.follow_account(address, &events).await }.boxed())
             }
@@ -130,14 +153,17 @@ impl Subscriptions {
                     before: None,
                     limit: Some(1),
                 };
-                let next = request.from.unwrap_or(GetOperations::call(&self.router, end).await?.next);
+                let next =
+                    request.from.unwrap_or(GetOperations::call(&self.router, end).await?.next);
                 (is_here, async move { this.follow_object(object, next, &events).await }.boxed())
             }
             Topic::Answer => {
                 let call = request.address.zip(request.method).zip(request.arguments);
-                let ((object, method), arguments) = call.ok_or_else(|| needs("`address`, `method` and `arguments`"))?;
+                let ((object, method), arguments) =
+                    call.ok_or_else(|| needs("`address`, `method` and `arguments`"))?;
                 let is_here = self.node.is_replica_of(self.node.home(&object)?);
-                GetObject::call(&self.router, schema::ObjectQuery { object: object.clone() }).await?;
+                GetObject::call(&self.router, schema::ObjectQuery { object: object.clone() })
+                    .await?;
                 let query = Query {
                     object: self.node.address(&object)?,
                     method,
@@ -150,7 +176,10 @@ impl Subscriptions {
         if is_fed_here {
             self.node.check_fresh()?;
         }
-        let payer = context::payer().client().map(|client| client.paying(Budget::Subscriptions)).unwrap_or_default();
+        let payer = context::payer()
+            .client()
+            .map(|client| client.paying(Budget::Subscriptions))
+            .unwrap_or_default();
         let context = Context { viewer: context::viewer(), payer: payer.clone(), deadline: None };
         let this = self.clone();
         tokio::spawn(async move {
@@ -166,16 +195,21 @@ impl Subscriptions {
         Ok(())
     }
 
-    /// Sends each stage of a payment in order, until it is credited or has ended. It also sends stages that
-    /// were passed in between.
+    /// Sends each stage of a payment in order, until it is credited or has ended. It also sends
+    /// stages that were passed in between.
     async fn follow_payment(&self, id: PaymentId, sink: &EventSink) -> Result<(), RpcError> {
-        const WAY: [Stage; 5] = [Stage::Received, Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited];
+        const WAY: [Stage; 5] =
+            [Stage::Received, Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited];
         let (mut sent, mut is_proven, mut patience) = (0, false, LOOK);
         let near = district(self.node.id().shard).shards(self.node.level());
-        let mut feeds: Vec<_> = near.map(|shard| (shard, self.router.feeds.activity(shard))).collect();
+        let mut feeds: Vec<_> =
+            near.map(|shard| (shard, self.router.feeds.activity(shard))).collect();
         loop {
-            let found = self.look(|| self.router.lookup.find_with_credit(id.into(), Search::EachShard)).await;
-            // Until the payment is found, the shard that does not answer may be any other than its own.
+            let found = self
+                .look(|| self.router.lookup.find_with_credit(id.into(), Search::EachShard))
+                .await;
+            // Until the payment is found, the shard that does not answer may be any other than its
+            // own.
             let found = if sent > 0 { unless_behind(found)? } else { found };
             if let Ok(found) = found {
                 let home = self.node.shard(&found.shard)?;
@@ -204,7 +238,9 @@ impl Subscriptions {
                 let way = WAY.iter().take_while(|stage| rank(**stage) <= rank(reached));
                 let mut stages: Vec<Stage> = way.skip(sent).copied().collect();
                 sent = sent.saturating_add(stages.len());
-                if is_end || (found.stage == Stage::Proven && !std::mem::replace(&mut is_proven, true)) {
+                if is_end
+                    || (found.stage == Stage::Proven && !std::mem::replace(&mut is_proven, true))
+                {
                     stages.push(found.stage);
                 }
                 if !stages.into_iter().all(|stage| sink.send(Event::Transaction(event(stage))))
@@ -215,8 +251,11 @@ impl Subscriptions {
                 }
             }
             tokio::time::sleep(LOOK).await;
-            let news = feeds.iter_mut().map(|(_, feed)| feed.changed(|activity| activity.payments).boxed());
-            // No event tells that a payment was received or proven, so it also looks by itself, ever more rarely.
+            let news = feeds
+                .iter_mut()
+                .map(|(_, feed)| feed.changed(|activity| activity.payments).boxed());
+            // No event tells that a payment was received or proven, so it also looks by itself,
+            // ever more rarely.
             let late = tokio::time::sleep(patience).map(Ok).boxed();
             let (woken, index, others) = select_all(news.chain([late])).await;
             let is_late = index == others.len();
@@ -225,14 +264,21 @@ impl Subscriptions {
         }
     }
 
-    /// Counts a look-up of a subscription, and boxes it, so that the task is small while it is idle.
+    /// Counts a look-up of a subscription, and boxes it, so that the task is small while it is
+    /// idle.
     fn look<F: Future>(&self, lookup: impl FnOnce() -> F) -> std::pin::Pin<Box<F>> {
         self.lookups.fetch_add(1, Ordering::Relaxed);
         Box::pin(lookup())
     }
 
-    /// Sends the headers of a shard until the subscription or the replica ends. `from`: the first wanted epoch.
-    async fn follow_epochs(&self, shard: ShardAddress, from: Option<u64>, sink: EventSink) -> Result<(), RpcError> {
+    /// Sends the headers of a shard until the subscription or the replica ends. `from`: the first
+    /// wanted epoch.
+    async fn follow_epochs(
+        &self,
+        shard: ShardAddress,
+        from: Option<u64>,
+        sink: EventSink,
+    ) -> Result<(), RpcError> {
         if !self.node.is_in(shard) {
             return epochs::follow_elsewhere(&self.router, shard, from, sink).await;
         }
@@ -268,7 +314,8 @@ impl Subscriptions {
         }
     }
 
-    /// Sends each operation of an object in order, from the ordinal `next` on. Nothing is left out: operations are read from the log.
+    /// Sends each operation of an object in order, from the ordinal `next` on. Nothing is left out:
+    /// operations are read from the log.
     async fn follow_object(
         &self,
         object: AddressText,
@@ -278,7 +325,12 @@ impl Subscriptions {
         let address = self.node.address(&object)?;
         let reads = ReadSet::operations_of(&address);
         loop {
-            let query = schema::OperationsQuery { object: object.clone(), from: Some(next), before: None, limit: None };
+            let query = schema::OperationsQuery {
+                object: object.clone(),
+                from: Some(next),
+                before: None,
+                limit: None,
+            };
             match unless_behind(self.look(|| GetOperations::call(&self.router, query)).await)? {
                 Ok(page) => {
                     for operation in page.operations {
@@ -289,8 +341,11 @@ impl Subscriptions {
                     if std::mem::replace(&mut next, page.next) != page.next {
                         continue;
                     }
-                    let mut waiter =
-                        self.router.feeds.await_change(&address, position_of(next.0).0.saturating_sub(1), &reads);
+                    let mut waiter = self.router.feeds.await_change(
+                        &address,
+                        position_of(next.0).0.saturating_sub(1),
+                        &reads,
+                    );
                     tokio::time::sleep(SCAN).await;
                     // The entries in between need no search, and may be deleted by now.
                     next.0 = next.0.max(ordinal(waiter.changed().await?.saturating_add(1), 0));

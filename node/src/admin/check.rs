@@ -5,10 +5,12 @@
 //! 1. *store*: the version file, and which replica the store belongs to.
 //! 2. *log*: the marks of [`smt_store`] show whether synced writes are missing.
 //! 3. *tables*: reads each row once, with its block's checksum.
-//! 4. *state*: rebuilds the trie from the saved accounts and compares its root with the newest snapshot header.
-//! 5. *seats*: the hand-overs of each shard lead on from its committee of genesis. Left out if there are none.
-//! 6. *headers*: each names its predecessor, back to genesis or to the store's first epoch, and a quorum has signed the
-//!    newest certified one. So one signature check covers all headers.
+//! 4. *state*: rebuilds the trie from the saved accounts and compares its root with the newest
+//!    snapshot header.
+//! 5. *seats*: the hand-overs of each shard lead on from its committee of genesis. Left out if
+//!    there are none.
+//! 6. *headers*: each names its predecessor, back to genesis or to the store's first epoch, and a
+//!    quorum has signed the newest certified one. So one signature check covers all headers.
 //! 7. *payments*: the batches of every cut in the kept epochs exist.
 
 use crate::run::replica_files::read_genesis;
@@ -52,10 +54,14 @@ impl Check {
         let findings = check(state, genesis)?;
         let sound = findings.iter().all(|finding| finding.sound);
         let text = if *json {
-            let list = findings.iter().map(|f| json!({ "part": f.part, "sound": f.sound, "text": f.text }));
+            let list = findings
+                .iter()
+                .map(|f| json!({ "part": f.part, "sound": f.sound, "text": f.text }));
             format!("{}\n", json!({ "sound": sound, "findings": list.collect::<Vec<_>>() }))
         } else {
-            let line = |f: &Finding| format!("{:<4} {:<8} {}\n", if f.sound { "ok" } else { "BAD" }, f.part, f.text);
+            let line = |f: &Finding| {
+                format!("{:<4} {:<8} {}\n", if f.sound { "ok" } else { "BAD" }, f.part, f.text)
+            };
             findings.iter().map(line).collect()
         };
         output::print(&text)?;
@@ -88,11 +94,14 @@ fn note(findings: &mut Vec<Finding>, part: &'static str, outcome: Outcome) -> bo
 /// # Errors
 /// The genesis file cannot be read, or a node is using the store.
 pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
-    let (network, genesis_hash) = network_of(&read_genesis(genesis)?).context("the genesis file")?;
+    let (network, genesis_hash) =
+        network_of(&read_genesis(genesis)?).context("the genesis file")?;
     let mut findings = Vec::new();
     let examined = match Store::examine(state, &StoreContext::new(CACHE_BYTES, CACHE_BYTES / 4)) {
         Ok(examined) => examined,
-        Err(error @ (StoreError::Locked { .. } | StoreError::Missing { .. })) => return Err(error.into()),
+        Err(error @ (StoreError::Locked { .. } | StoreError::Missing { .. })) => {
+            return Err(error.into());
+        }
         Err(error) => {
             note(&mut findings, "store", Err(chain(&error)));
             return Ok(findings);
@@ -101,14 +110,22 @@ pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
     let Examined { store, identity, tear } = examined;
     let owner = owner(&identity, &network, &genesis_hash);
     let node = owner.as_ref().ok().copied();
-    note(&mut findings, "store", owner.map(|node| format!("of replica {node}, genesis {genesis_hash}")));
+    note(
+        &mut findings,
+        "store",
+        owner.map(|node| format!("of replica {node}, genesis {genesis_hash}")),
+    );
     let log = match &tear {
         None => "complete".to_owned(),
         Some(tear) => format!(
             "{} ends at byte {} in an unfinished write, as after a power cut{}",
             tear.path.display(),
             tear.offset,
-            if tear.behind { "; the next start removes the rest: start the node once, then check again" } else { "" }
+            if tear.behind {
+                "; the next start removes the rest: start the node once, then check again"
+            } else {
+                ""
+            }
         ),
     };
     note(&mut findings, "log", Ok(log));
@@ -129,16 +146,26 @@ fn chain(error: &(dyn std::error::Error + 'static)) -> String {
 }
 
 /// The replica that the store belongs to.
-pub(crate) fn owner(identity: &str, network: &Network, genesis_hash: &Digest) -> Result<NodeId, String> {
+pub(crate) fn owner(
+    identity: &str,
+    network: &Network,
+    genesis_hash: &Digest,
+) -> Result<NodeId, String> {
     let bytes = hex::decode(identity).unwrap_or_default();
     let parts = bytes.split_first_chunk::<32>();
     let (genesis, node) = parts.ok_or_else(|| format!("with an unknown owner: {identity}"))?;
     if *genesis != genesis_hash.0 {
-        return Err(format!("of the network with genesis {}, not {genesis_hash}", Digest(*genesis)));
+        return Err(format!(
+            "of the network with genesis {}, not {genesis_hash}",
+            Digest(*genesis)
+        ));
     }
-    let node: NodeId = borsh::from_slice(node).map_err(|error| format!("with an unknown owner: {error}"))?;
+    let node: NodeId =
+        borsh::from_slice(node).map_err(|error| format!("with an unknown owner: {error}"))?;
     let has = |node: &NodeId| {
-        network.committee(node.shard).is_some_and(|committee| node.is_follower() || committee.has(node.replica))
+        network
+            .committee(node.shard)
+            .is_some_and(|committee| node.is_follower() || committee.has(node.replica))
     };
     Some(node).filter(has).ok_or_else(|| format!("of replica {node}, which is not in the genesis"))
 }
@@ -170,7 +197,13 @@ fn tables(store: &Store, findings: &mut Vec<Finding>) -> Option<Batches> {
 }
 
 /// Checks state and headers, which are read as at a node's start.
-fn contents(store: Store, node: NodeId, network: &Network, batches: &Batches, findings: &mut Vec<Finding>) {
+fn contents(
+    store: Store,
+    node: NodeId,
+    network: &Network,
+    batches: &Batches,
+    findings: &mut Vec<Finding>,
+) {
     let disk = Disk::new(Arc::new(store));
     let ledger = match ShardLedger::open(node.shard, &disk) {
         Ok(ledger) => ledger,
@@ -196,9 +229,15 @@ fn contents(store: Store, node: NodeId, network: &Network, batches: &Batches, fi
         return;
     };
     let state = if newest.state == root {
-        Ok(format!("{} accounts, root {root} as in the header of epoch {epoch}", ledger.account_count()))
+        Ok(format!(
+            "{} accounts, root {root} as in the header of epoch {epoch}",
+            ledger.account_count()
+        ))
     } else {
-        Err(format!("the accounts have root {root}, the header of epoch {epoch} commits to {}", newest.state))
+        Err(format!(
+            "the accounts have root {root}, the header of epoch {epoch} commits to {}",
+            newest.state
+        ))
     };
     note(findings, "state", state.and_then(|sound| ledger.audit_objects().map(|()| sound)));
     if let Some(outcome) = seats(&disk, network) {
@@ -220,24 +259,30 @@ fn seats(disk: &Disk, network: &Network) -> Option<Outcome> {
     for genesis in &network.committees {
         let (shard, stored) = (genesis.shard(), stored::hand_overs(disk, genesis.shard()));
         if let Err(error) = Succession::verify(genesis.clone(), &stored, &RealChecker) {
-            return Some(Err(format!("a hand-over of shard {shard} is invalid: {}", chain(&error))));
+            return Some(Err(format!(
+                "a hand-over of shard {shard} is invalid: {}",
+                chain(&error)
+            )));
         }
         sound = sound.saturating_add(stored.len());
     }
     match stored::rows(disk, Column::HandOver, &[], &[]).count() {
         0 => None,
-        rows if rows == sound => Some(Ok(format!("{rows} hand-overs, each signed by the committee that it closes"))),
+        rows if rows == sound => {
+            Some(Ok(format!("{rows} hand-overs, each signed by the committee that it closes")))
+        }
         rows => Some(Err(format!("only {sound} of {rows} hand-overs can be read"))),
     }
 }
 
-/// Checks that the batches of each cut exist, from the first kept epoch on. Cuts that were fetched with their state
-/// have none.
+/// Checks that the batches of each cut exist, from the first kept epoch on. Cuts that were fetched
+/// with their state have none.
 fn payments(disk: &Disk, batches: &Batches) -> Outcome {
     let first = stored::first_kept(disk);
     let mut cuts = 0u64;
     for (key, value) in stored::rows(disk, Column::Cut, &[], &stored::epoch_key(first)) {
-        let decision = Decision::from_bytes(&value, MAX_MESSAGE_BYTES).map_err(|error| format!("a cut: {error}"))?;
+        let decision = Decision::from_bytes(&value, MAX_MESSAGE_BYTES)
+            .map_err(|error| format!("a cut: {error}"))?;
         let epoch = decision.value.epoch;
         if key != stored::epoch_key(epoch) {
             return Err(format!("the cut of epoch {epoch} is stored under another epoch"));
@@ -271,21 +316,31 @@ fn headers(
             && let Some(found) = stored::header(disk, node.shard, epoch)
         {
             if found.header != header {
-                return Err(format!("epoch {epoch}: the committee has signed another header than this replica has"));
+                return Err(format!(
+                    "epoch {epoch}: the committee has signed another header than this replica has"
+                ));
             }
-            found.verify(succession.at(epoch), &RealChecker).map_err(|error| format!("epoch {epoch}: {error}"))?;
+            found
+                .verify(succession.at(epoch), &RealChecker)
+                .map_err(|error| format!("epoch {epoch}: {error}"))?;
             certified = Some(epoch);
         }
         let before = Epoch(epoch.0.saturating_sub(1));
         let Some(previous) = own(before) else {
             let older = stored::rows(disk, Column::OwnHeader, &[], &[]).next();
-            return match older.filter(|(key, _)| before >= first && *key < stored::epoch_key(epoch)) {
+            return match older.filter(|(key, _)| before >= first && *key < stored::epoch_key(epoch))
+            {
                 Some(_) => Err(format!("the header of epoch {before} is missing")),
-                None => Ok(signed(certified, top, &format!("epoch {epoch}, where this store begins"))),
+                None => {
+                    Ok(signed(certified, top, &format!("epoch {epoch}, where this store begins")))
+                }
             };
         };
         if header.predecessor != previous.digest() {
-            return Err(format!("the header of epoch {epoch} does not name that of epoch {before} as its predecessor"));
+            return Err(format!(
+                "the header of epoch {epoch} does not name that of epoch {before} as its \
+                 predecessor"
+            ));
         }
         header = previous;
     }
@@ -293,7 +348,8 @@ fn headers(
 }
 
 fn signed(certified: Option<Epoch>, top: Epoch, end: &str) -> String {
-    let by =
-        certified.map_or("none is certified yet".to_owned(), |epoch| format!("a quorum has signed that of {epoch}"));
+    let by = certified.map_or("none is certified yet".to_owned(), |epoch| {
+        format!("a quorum has signed that of {epoch}")
+    });
     format!("an unbroken chain from epoch {top} to {end}; {by}")
 }

@@ -15,11 +15,12 @@ pub struct ConfigCommand {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Print the settings that `smt-node run` would use with the same flags, environment and file, in the format of
-    /// --config.
+    /// Print the settings that `smt-node run` would use with the same flags, environment and file,
+    /// in the format of --config.
     ///
-    /// Settings come from defaults, the file, environment variables SMT_* and flags; later ones win. An unknown key in the
-    /// file, a variable that looks like a mistyped setting, or an invalid value is an error (exit code 2).
+    /// Settings come from defaults, the file, environment variables SMT_* and flags; later ones
+    /// win. An unknown key in the file, a variable that looks like a mistyped setting, or an
+    /// invalid value is an error (exit code 2).
     Show(Show),
 }
 

@@ -16,8 +16,9 @@ pub struct DbCommand {
 enum Action {
     /// Check that a store is undamaged. Changes nothing.
     ///
-    /// Exit code 0 if the store is sound. Otherwise the exit code is 1, and lines marked BAD show what is wrong and
-    /// where. The check reads the whole store and takes some extra microseconds per account.
+    /// Exit code 0 if the store is sound. Otherwise the exit code is 1, and lines marked BAD show
+    /// what is wrong and where. The check reads the whole store and takes some extra microseconds
+    /// per account.
     Check(Check),
     /// Delete old epochs now and free their disk space.
     Prune(Prune),

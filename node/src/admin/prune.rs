@@ -1,8 +1,8 @@
-//! `smt-node db prune`: deletes old epochs from the store of a stopped node, as `--retain-epochs` does while a node
-//! runs.
+//! `smt-node db prune`: deletes old epochs from the store of a stopped node, as `--retain-epochs`
+//! does while a node runs.
 //!
-//! It works on a copy of the store. The copy replaces the store after `db check` finds it sound and with the same
-//! state. If anything fails before, the store is unchanged.
+//! It works on a copy of the store. The copy replaces the store after `db check` finds it sound and
+//! with the same state. If anything fails before, the store is unchanged.
 
 use super::check::{check, owner};
 use crate::run::replica_files::read_genesis;
@@ -49,12 +49,15 @@ pub(super) struct Prune {
 impl Prune {
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
         let Prune { state, genesis, retain_epochs, .. } = self;
-        check_retained(*retain_epochs).map_err(|broken| anyhow!("--retain-epochs {retain_epochs}: {}", broken.rule))?;
+        check_retained(*retain_epochs)
+            .map_err(|broken| anyhow!("--retain-epochs {retain_epochs}: {}", broken.rule))?;
         ensure!(*retain_epochs > 0, "--retain-epochs 0 would delete nothing");
-        let (network, genesis_hash) = network_of(&read_genesis(genesis)?).context("the genesis file")?;
+        let (network, genesis_hash) =
+            network_of(&read_genesis(genesis)?).context("the genesis file")?;
         let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
         let Examined { identity, .. } = Store::examine(state, &context)?;
-        let node = owner(&identity, &network, &genesis_hash).map_err(|text| anyhow!("the store is {text}"))?;
+        let node = owner(&identity, &network, &genesis_hash)
+            .map_err(|text| anyhow!("the store is {text}"))?;
         let identity = hex::decode(&identity)?;
         let original = Arc::new(Store::open(state, &context, &identity)?);
         let before = original.table_bytes();
@@ -66,7 +69,8 @@ impl Prune {
             }
         };
         Arc::into_inner(original).context("the store is still being read")?.replace_by_copy()?;
-        let mib = |bytes: Option<u64>| bytes.map_or("?".to_owned(), |bytes| (bytes >> 20).to_string());
+        let mib =
+            |bytes: Option<u64>| bytes.map_or("?".to_owned(), |bytes| (bytes >> 20).to_string());
         print(&format!(
             "{node} keeps payments from epoch {first} on; {} MiB before, {} MiB now; checked",
             mib(before),
@@ -75,8 +79,8 @@ impl Prune {
         Ok(ExitCode::SUCCESS)
     }
 
-    /// Copies the store without old epochs and checks the copy. Returns the first remaining epoch and the size of the
-    /// tables in bytes.
+    /// Copies the store without old epochs and checks the copy. Returns the first remaining epoch
+    /// and the size of the tables in bytes.
     fn prune_copy(
         &self,
         node: NodeId,
@@ -86,11 +90,13 @@ impl Prune {
     ) -> anyhow::Result<(Epoch, Option<u64>)> {
         let state = held(node, original)?;
         let copy = Arc::new(original.copy(context, identity)?);
-        let archived = last_archived(&Disk::new(original.clone())).filter(|_| !self.also_unarchived);
+        let archived =
+            last_archived(&Disk::new(original.clone())).filter(|_| !self.also_unarchived);
         let unarchived = archived.map_or(0, |last| state.0.0.saturating_sub(last.0));
         if unarchived > self.retain_epochs {
             say(&format!(
-                "keeping the last {unarchived} epochs, which are not in the node's archive; --also-unarchived deletes them"
+                "keeping the last {unarchived} epochs, which are not in the node's archive; \
+                 --also-unarchived deletes them"
             ));
         }
         let first = delete_old(node, &copy, state.0, self.retain_epochs.max(unarchived))?;
@@ -98,7 +104,9 @@ impl Prune {
         drop(copy);
         let findings = check(&dir, &self.genesis)?;
         // That a replica has stopped voting is no damage.
-        if let Some(broken) = findings.iter().find(|finding| !finding.sound && finding.part != "votes") {
+        if let Some(broken) =
+            findings.iter().find(|finding| !finding.sound && finding.part != "votes")
+        {
             bail!("the copy without old epochs is damaged: {}: {}", broken.part, broken.text);
         }
         let copy = Arc::new(Store::open(&dir, context, identity)?);
@@ -114,7 +122,12 @@ fn held(node: NodeId, store: &Arc<Store>) -> anyhow::Result<(Epoch, Digest)> {
 }
 
 /// Deletes old epochs and rewrites the tables without them. Returns the first remaining epoch.
-fn delete_old(node: NodeId, store: &Arc<Store>, decided: Epoch, retained: u64) -> anyhow::Result<Epoch> {
+fn delete_old(
+    node: NodeId,
+    store: &Arc<Store>,
+    decided: Epoch,
+    retained: u64,
+) -> anyhow::Result<Epoch> {
     let mut disk = Disk::new(store.clone());
     let horizon = Horizon::new(&disk, node.shard, decided, retained);
     let (mut pruner, mut rows, mut slices) = (Pruner::new(node.shard), 0usize, 0u64);

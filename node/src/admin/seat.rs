@@ -1,6 +1,8 @@
-//! `smt-node seat`, `smt-node rules` and `smt-node budgets`: how operators change their shard's keys, rules and budgets.
+//! `smt-node seat`, `smt-node rules` and `smt-node budgets`: how operators change their shard's
+//! keys, rules and budgets.
 //!
-//! Each operator asks only the own node. An approval is a file in its state directory ([`smt_replica::seat::approvals`]).
+//! Each operator asks only the own node. An approval is a file in its state directory
+//! ([`smt_replica::seat::approvals`]).
 
 mod node;
 pub(super) mod shard;
@@ -20,13 +22,15 @@ use smt_types::message::NodeId;
 use smt_types::{Reconfiguration, ReplicaIndex, Rules};
 use std::path::{Path, PathBuf};
 
-/// Except in development, a seat that has signed within the time of so many epochs is replaced only on the operator's explicit word.
+/// Except in development, a seat that has signed within the time of so many epochs is replaced only
+/// on the operator's explicit word.
 const VOTES_EPOCHS: u64 = 60;
 
 /// Give a seat of a committee new keys: after a lost disk, or as a planned change.
 ///
-/// The newcomer makes a request and runs a node with the new keys. The operators of a quorum of the shard approve; in a
-/// shard of three, both others. Payments pause for a moment, and the old key never votes again.
+/// The newcomer makes a request and runs a node with the new keys. The operators of a quorum of the
+/// shard approve; in a shard of three, both others. Payments pause for a moment, and the old key
+/// never votes again.
 #[derive(Debug, Args)]
 pub struct SeatCommand {
     #[command(subcommand)]
@@ -73,21 +77,24 @@ struct Approve {
     request: PathBuf,
     #[command(flatten)]
     own: Own,
-    /// Approve. Give the fingerprint that the newcomer sent you separately from the file, such as by telephone
+    /// Approve. Give the fingerprint that the newcomer sent you separately from the file, such as
+    /// by telephone
     #[arg(long, value_name = "FINGERPRINT")]
     confirm: Option<Fingerprint>,
     /// Approve without a fingerprint. For development networks only
     #[arg(long, conflicts_with = "confirm")]
     yes: bool,
-    /// Replace a seat that has signed in the last 60 epochs. A planned change of keys needs this, except on development networks
+    /// Replace a seat that has signed in the last 60 epochs. A planned change of keys needs this,
+    /// except on development networks
     #[arg(long)]
     although_it_votes: bool,
 }
 
 /// Change the rules of a shard's ledger.
 ///
-/// Upgrade all replicas and followers first: a program that does not know the new rules stops. Then the operators of a
-/// quorum approve. Each shard changes by itself, and never back. `smt-node seat status` shows who has approved.
+/// Upgrade all replicas and followers first: a program that does not know the new rules stops. Then
+/// the operators of a quorum approve. Each shard changes by itself, and never back.
+/// `smt-node seat status` shows who has approved.
 #[derive(Debug, Args)]
 pub struct RulesCommand {
     #[command(subcommand)]
@@ -117,8 +124,9 @@ enum RulesAction {
 
 /// Change how much work the objects of a shard may do.
 ///
-/// The operators of a quorum approve the same numbers. They may rise or fall. Every replica and follower must be able to
-/// keep up with them. `smt-node seat status` shows the present budgets, and who has approved.
+/// The operators of a quorum approve the same numbers. They may rise or fall. Every replica and
+/// follower must be able to keep up with them. `smt-node seat status` shows the present budgets,
+/// and who has approved.
 #[derive(Debug, Args)]
 pub struct BudgetsCommand {
     #[command(subcommand)]
@@ -156,7 +164,11 @@ impl SeatCommand {
             SeatAction::Approve(approve) => approve.run(),
             SeatAction::Status(asked) => {
                 let shard = Shard::ask(&asked.client()?)?;
-                print(&if asked.json { serde_json::to_string(&shard.seats)? } else { shard.status() })
+                print(&if asked.json {
+                    serde_json::to_string(&shard.seats)?
+                } else {
+                    shard.status()
+                })
             }
             SeatAction::Withdraw { fingerprint, own } => {
                 print(&OwnNode::find(&own.state)?.withdraw(Name::Seat(*fingerprint))?)
@@ -177,7 +189,11 @@ impl RulesCommand {
                 node.shard.check_rules(rules)?;
                 let change = Reconfiguration::Rules(rules);
                 print(&node.shard.forecast(&change))?;
-                print(&if *confirm { node.approve(change)? } else { format!("{UNCHANGED} add --confirm.") })
+                print(&if *confirm {
+                    node.approve(change)?
+                } else {
+                    format!("{UNCHANGED} add --confirm.")
+                })
             }
             RulesAction::Withdraw { rules, own } => {
                 print(&OwnNode::find(&own.state)?.withdraw(Name::Rules(Rules(*rules)))?)
@@ -195,19 +211,27 @@ impl BudgetsCommand {
         match &self.action {
             BudgetsAction::Approve { fuel_per_second, bytes_per_second, own, confirm } => {
                 let node = OwnNode::find(&own.state)?;
-                let Some(budgets) = node.shard.next_budgets(*fuel_per_second, *bytes_per_second)? else {
+                let Some(budgets) = node.shard.next_budgets(*fuel_per_second, *bytes_per_second)?
+                else {
                     let status = node.shard.status();
                     return print(&format!(
-                        "{status}The shard already has these budgets, so nothing is left to approve."
+                        "{status}The shard already has these budgets, so nothing is left to \
+                         approve."
                     ));
                 };
                 let change = Reconfiguration::Budgets(budgets);
                 print(&format!("{}\n{}", node.shard.forecast(&change), node.bounds(budgets)))?;
-                print(&if *confirm { node.approve(change)? } else { format!("{UNCHANGED} add --confirm.") })
+                print(&if *confirm {
+                    node.approve(change)?
+                } else {
+                    format!("{UNCHANGED} add --confirm.")
+                })
             }
             BudgetsAction::Withdraw(own) => {
                 let node = OwnNode::find(&own.state)?;
-                print(&node.withdraw(node.approved_budgets().context("you have no open approval of budgets")?)?)
+                print(&node.withdraw(
+                    node.approved_budgets().context("you have no open approval of budgets")?,
+                )?)
             }
         }
     }
@@ -228,17 +252,23 @@ impl Approve {
         if self.confirm.is_none() && !self.yes {
             let more = if lacks_word { ", and --although-it-votes" } else { "" };
             return print(&format!(
-                "{UNCHANGED} add --confirm with the fingerprint that the newcomer has told you{more}."
+                "{UNCHANGED} add --confirm with the fingerprint that the newcomer has told \
+                 you{more}."
             ));
         }
-        ensure!(!self.yes || shard.is_development(), "--yes is for development networks: use --confirm FINGERPRINT");
+        ensure!(
+            !self.yes || shard.is_development(),
+            "--yes is for development networks: use --confirm FINGERPRINT"
+        );
         ensure!(
             self.confirm.is_none_or(|told| told == request.fingerprint()),
-            "{file} has another fingerprint than you were told: somebody may have exchanged the file"
+            "{file} has another fingerprint than you were told: somebody may have exchanged the \
+             file"
         );
         ensure!(
             !lacks_word,
-            "seat {} has signed in the last {VOTES_EPOCHS} epochs. If its operator wants the change, or its key is stolen, add --although-it-votes",
+            "seat {} has signed in the last {VOTES_EPOCHS} epochs. If its operator wants the \
+             change, or its key is stolen, add --although-it-votes",
             request.node
         );
         print(&node.approve(change)?)
@@ -248,10 +278,12 @@ impl Approve {
 /// Writes new keys and their request.
 fn request(genesis_file: &Path, node: NodeId, out: &Path) -> anyhow::Result<()> {
     let (network, genesis_hash) = network_of(&read_genesis(genesis_file)?)?;
-    let has_seat = network.committee(node.shard).is_some_and(|committee| committee.has(node.replica));
+    let has_seat =
+        network.committee(node.shard).is_some_and(|committee| committee.has(node.replica));
     ensure!(
         has_seat,
-        "the network of {} has no seat {node}; a seat is a shard and an index, such as 0-2, or root-2 if there is only one shard",
+        "the network of {} has no seat {node}; a seat is a shard and an index, such as 0-2, or \
+         root-2 if there is only one shard",
         genesis_file.display()
     );
     let file = out.with_extension("request");
@@ -259,15 +291,22 @@ fn request(genesis_file: &Path, node: NodeId, out: &Path) -> anyhow::Result<()> 
     for path in [out, &file] {
         ensure!(!path.exists(), "{} already exists and is not overwritten", path.display());
     }
-    let seeds =
-        ReplicaSeeds::generate().map_err(|error| anyhow!("cannot get random bytes from the system: {error}"))?;
-    let keys = KeyFile { node: Some(node), development: false, joins: Some(genesis_hash), seeds, faucet: None };
+    let seeds = ReplicaSeeds::generate()
+        .map_err(|error| anyhow!("cannot get random bytes from the system: {error}"))?;
+    let keys = KeyFile {
+        node: Some(node),
+        development: false,
+        joins: Some(genesis_hash),
+        seeds,
+        faucet: None,
+    };
     let request = Request { genesis_hash, node, keys: keys.secrets().public() };
     keys.create(out)?;
     request.create(&file)?;
     print(&format!(
-        "fingerprint {}\n{} has the secret keys for seat {node}. Run a node with them: --keys, or --next-keys beside the old ones.\n\
-         {} is public. Send it to the shard's other operators, and tell them the fingerprint over a separate channel.",
+        "fingerprint {}\n{} has the secret keys for seat {node}. Run a node with them: --keys, or \
+         --next-keys beside the old ones.\n{} is public. Send it to the shard's other operators, \
+         and tell them the fingerprint over a separate channel.",
         request.fingerprint(),
         out.display(),
         file.display()
@@ -276,9 +315,13 @@ fn request(genesis_file: &Path, node: NodeId, out: &Path) -> anyhow::Result<()> 
 
 /// Reads `0-2`, or `0/2` as nodes print it.
 fn seat(text: &str) -> Result<NodeId, String> {
-    let (shard, replica) = text.rsplit_once(['-', '/']).ok_or("a seat is SHARD-REPLICA, such as 0-2")?;
+    let (shard, replica) =
+        text.rsplit_once(['-', '/']).ok_or("a seat is SHARD-REPLICA, such as 0-2")?;
     let shard = shard.parse().map_err(|error| format!("shard: {error}"))?;
-    Ok(NodeId { shard, replica: ReplicaIndex(replica.parse().map_err(|error| format!("replica: {error}"))?) })
+    Ok(NodeId {
+        shard,
+        replica: ReplicaIndex(replica.parse().map_err(|error| format!("replica: {error}"))?),
+    })
 }
 
 fn print(text: &str) -> anyhow::Result<()> {

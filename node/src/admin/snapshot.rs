@@ -34,11 +34,11 @@ const CACHE_BYTES: usize = 64 << 20;
 
 /// Export a shard's state to a file, or create a store from such a file.
 ///
-/// A snapshot holds the state of one cut: accounts, objects, credits on their way to other shards, history, and the changes of the shard's
-/// committee since genesis. Export and
-/// import check all of it against a snapshot header that a quorum of the shard's committee has signed. It holds no
-/// keys, votes or locks. So a replica votes from an imported store only if its keys get their seat afterwards, or if
-/// `smt-node init --first-start` came before the import.
+/// A snapshot holds the state of one cut: accounts, objects, credits on their way to other shards,
+/// history, and the changes of the shard's committee since genesis. Export and import check all of
+/// it against a snapshot header that a quorum of the shard's committee has signed. It holds no
+/// keys, votes or locks. So a replica votes from an imported store only if its keys get their seat
+/// afterwards, or if `smt-node init --first-start` came before the import.
 #[derive(Debug, Args)]
 pub struct SnapshotCommand {
     #[command(subcommand)]
@@ -47,7 +47,8 @@ pub struct SnapshotCommand {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Write a snapshot to a file: from running replicas (--from) or from the store of a stopped node (--state).
+    /// Write a snapshot to a file: from running replicas (--from) or from the store of a stopped
+    /// node (--state).
     Export(ExportCommand),
     /// Create a store from a snapshot, for `smt-node run`.
     Import(ImportCommand),
@@ -64,9 +65,15 @@ struct ExportCommand {
     #[arg(long, value_name = "SHARD", required_unless_present = "keys")]
     shard: Option<String>,
     /// Address of a running replica of the shard, /ip4/ADDRESS/tcp/PORT/p2p/PEER. May be repeated.
-    #[arg(long, value_name = "MULTIADDR", required_unless_present = "state", conflicts_with = "state")]
+    #[arg(
+        long,
+        value_name = "MULTIADDR",
+        required_unless_present = "state",
+        conflicts_with = "state"
+    )]
     from: Vec<String>,
-    /// For --from on a closed network: a directory of `smt-node init` whose peer id the replicas admit.
+    /// For --from on a closed network: a directory of `smt-node init` whose peer id the replicas
+    /// admit.
     #[arg(long, value_name = "DIR", requires = "from")]
     identity: Option<PathBuf>,
     /// State directory of a stopped node.
@@ -109,7 +116,12 @@ impl SnapshotCommand {
 }
 
 /// The files of a replica with this key file, or of a follower.
-fn files(genesis: &Path, keys: Option<&Path>, shard: Option<&str>, state: &Path) -> anyhow::Result<ReplicaFiles> {
+fn files(
+    genesis: &Path,
+    keys: Option<&Path>,
+    shard: Option<&str>,
+    state: &Path,
+) -> anyhow::Result<ReplicaFiles> {
     Ok(match keys {
         Some(keys) => ReplicaFiles::read(genesis, None, keys, state)?,
         None => ReplicaFiles::follow(genesis, None, shard.unwrap_or_default(), state)?,
@@ -134,11 +146,17 @@ impl ExportCommand {
         };
         fs::rename(&part, &self.file).with_context(|| format!("naming {}", self.file.display()))?;
         let (bytes, file) = (fs::metadata(&self.file)?.len(), self.file.display());
-        print(&format!("shard {shard}, epoch {epoch}: {accounts} accounts, {bytes} bytes in {file}"))
+        print(&format!(
+            "shard {shard}, epoch {epoch}: {accounts} accounts, {bytes} bytes in {file}"
+        ))
     }
 
     /// From running replicas.
-    async fn fetch(&self, files: ReplicaFiles, part: &Path) -> anyhow::Result<(String, u64, usize)> {
+    async fn fetch(
+        &self,
+        files: ReplicaFiles,
+        part: &Path,
+    ) -> anyhow::Result<(String, u64, usize)> {
         let ReplicaFiles { genesis, network, genesis_hash, node, secrets, .. } = files;
         ensure!(
             !genesis.is_closed() || self.identity.is_some(),
@@ -147,14 +165,18 @@ impl ExportCommand {
         let (network, peer_book) = (Arc::new(network), Arc::new(PeerBook::default()));
         let signer = Box::new(secrets.clone());
         let read = |text: &String| {
-            bootnode(text).with_context(|| format!("--from {text}: expected /ip4/ADDRESS/tcp/PORT/p2p/PEER"))
+            bootnode(text)
+                .with_context(|| format!("--from {text}: expected /ip4/ADDRESS/tcp/PORT/p2p/PEER"))
         };
         let from: Vec<PeerAddr> = self.from.iter().map(read).collect::<Result<_, _>>()?;
         let roster = Roster::new(&network);
-        let authenticator = Authenticator::new(node, signer, genesis_hash, network.clone(), peer_book.clone());
         let authenticator =
-            authenticator.sharing(roster.clone()).trusting(from.iter().map(|entry| entry.peer).collect());
-        let keypair = keypair_from_seed(&mut secrets.identity_seed()).context("making an identity")?;
+            Authenticator::new(node, signer, genesis_hash, network.clone(), peer_book.clone());
+        let authenticator = authenticator
+            .sharing(roster.clone())
+            .trusting(from.iter().map(|entry| entry.peer).collect());
+        let keypair =
+            keypair_from_seed(&mut secrets.identity_seed()).context("making an identity")?;
         let tag = peers::tag(network.id, genesis_hash);
         let mut config = SwarmConfig::loopback(keypair, tag, Arc::new(authenticator), &[]);
         config.ask_only = true;
@@ -166,8 +188,13 @@ impl ExportCommand {
         }
         // Drain the events, which would block the swarm otherwise.
         tokio::spawn(async move { while events.recv().await.is_some() {} });
-        let is_here =
-            || swarm.connected().iter().filter_map(|peer| peer_book.node(peer)).any(|at| at.shard == node.shard);
+        let is_here = || {
+            swarm
+                .connected()
+                .iter()
+                .filter_map(|peer| peer_book.node(peer))
+                .any(|at| at.shard == node.shard)
+        };
         let started = Instant::now();
         while !(learn_committees(&swarm, &peer_book, &roster).await && is_here()) {
             ensure!(
@@ -182,7 +209,9 @@ impl ExportCommand {
         let report = |step| match step {
             Step::Needed => {}
             Step::Progress(progress) => say(&progress.to_string()),
-            Step::Credits(shard, missing) => say(&format!("{missing} credits to shard {shard} are left")),
+            Step::Credits(shard, missing) => {
+                say(&format!("{missing} credits to shard {shard} are left"))
+            }
         };
         let found = search.run(Epoch(0), true, part, &report).await?;
         swarm.shutdown().await;
@@ -191,7 +220,8 @@ impl ExportCommand {
     }
 }
 
-/// Asks the connected peers for hand-overs. Returns whether there were such peers, and none had anything new.
+/// Asks the connected peers for hand-overs. Returns whether there were such peers, and none had
+/// anything new.
 async fn learn_committees(swarm: &SwarmHandle, peer_book: &PeerBook, roster: &Roster) -> bool {
     let (known, peers) = (roster.ask(), swarm.connected());
     for peer in peers.iter().copied() {
@@ -212,7 +242,8 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
     ensure!(Store::exists(state), "there is no store in {}", state.display());
     let ReplicaFiles { genesis, genesis_hash, network, node, secrets, .. } = files;
     let network = Arc::new(network);
-    let committee = network.committee(node.shard).cloned().context("the genesis has no such shard")?;
+    let committee =
+        network.committee(node.shard).cloned().context("the genesis has no such shard")?;
     let replica = StartReplica {
         node,
         secrets,
@@ -236,16 +267,23 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         archive: None,
     };
     let opened = start::open(replica, &StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2));
-    let (mut replica, disk) = opened.context("to export from a running node, use --from")?.into_parts();
+    let (mut replica, disk) =
+        opened.context("to export from a running node, use --from")?.into_parts();
     replica.ledger_mut().hold();
     let (shard, epoch) = (node.shard, replica.decided());
     let signed = stored::header(&disk, shard, epoch).zip(stored::decision(&disk, epoch));
     let (header, decision) = signed.with_context(|| {
-        format!("the store has no certified header for its newest cut (epoch {}): run the node for a few seconds, then try again", epoch.0)
+        format!(
+            "the store has no certified header for its newest cut (epoch {}): run the node for a \
+             few seconds, then try again",
+            epoch.0
+        )
     })?;
     let ledger = replica.ledger();
     let head = ledger.held().context("no cut is held")?.head(header, decision);
-    let hand_overs = stored::hand_overs(&disk, shard).into_iter().filter(|hand_over| hand_over.header.epoch <= epoch);
+    let hand_overs = stored::hand_overs(&disk, shard)
+        .into_iter()
+        .filter(|hand_over| hand_over.header.epoch <= epoch);
     let succession = Succession::restore(committee, hand_overs);
     let mut output = Writer::begin(part, succession.hand_overs(), &head)?;
     let mut coverage = Coverage::new(head);
@@ -256,15 +294,20 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
     }
     for link in coverage.head().opening.links.0.iter().filter(|link| link.sent.count > 0) {
         let shown_by = links::own_header_for(&disk, shard, link.peer);
-        let outbox = Outbox { destination: link.peer, consumed: replica.consumed_by(link.peer), shown_by };
+        let outbox =
+            Outbox { destination: link.peer, consumed: replica.consumed_by(link.peer), shown_by };
         let mut backlog = outbox.verify(coverage.head(), &succession, &RealChecker)?;
         output.append(&Part::Outbox(Box::new(outbox)))?;
         while let missing = backlog.missing()
             && !missing.is_empty()
         {
-            let stretch = stored::stretch(&disk, Column::Outbox, link.peer, missing.start, missing.end);
+            let stretch =
+                stored::stretch(&disk, Column::Outbox, link.peer, missing.start, missing.end);
             let Some(stretch) = stretch.filter(|stretch| backlog.take(stretch).is_ok()) else {
-                say(&format!("the store lacks the credits {missing:?} to shard {}, so they are left out", link.peer));
+                say(&format!(
+                    "the store lacks the credits {missing:?} to shard {}, so they are left out",
+                    link.peer
+                ));
                 break;
             };
             output.append(&Part::Parcels(stretch))?;
@@ -277,7 +320,11 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
 impl ImportCommand {
     fn run(&self) -> anyhow::Result<()> {
         let state = &self.state;
-        ensure!(!Store::exists(state), "{} already has a store, which is not overwritten", state.display());
+        ensure!(
+            !Store::exists(state),
+            "{} already has a store, which is not overwritten",
+            state.display()
+        );
         let files = files(&self.genesis, self.keys.as_deref(), self.follow.as_deref(), state)?;
         let ReplicaFiles { network, genesis_hash, node, .. } = files;
         let snapshot = ShardState::read(&self.file, &network, &RealChecker)?;
@@ -296,7 +343,10 @@ impl ImportCommand {
             anyhow::Ok(disk.commit(Durability::Synced)?)
         })?;
         let (epoch, accounts) = (snapshot.ledger.epoch().0, snapshot.ledger.account_count());
-        print(&format!("{node} continues from epoch {epoch} with {accounts} accounts, in {}", state.display()))
+        print(&format!(
+            "{node} continues from epoch {epoch} with {accounts} accounts, in {}",
+            state.display()
+        ))
     }
 }
 

@@ -1,4 +1,5 @@
-//! `smt-node status` and `smt-node peers`: a running node's health, progress and peers, as text or JSON.
+//! `smt-node status` and `smt-node peers`: a running node's health, progress and peers, as text or
+//! JSON.
 
 use super::seat::shard::signing;
 use super::table::columns;
@@ -9,7 +10,9 @@ use smt_api::client::{Client, find};
 use smt_api::methods::GetSeats;
 use smt_api::methods::{GetCounters, GetGlobalCut, GetNodeInfo, GetPeers};
 use smt_api::schema::Seats;
-use smt_api::schema::{Counters, Empty, GlobalCut, GlobalCutQuery, NodeInfo, Peer, Peers, Readiness};
+use smt_api::schema::{
+    Counters, Empty, GlobalCut, GlobalCutQuery, NodeInfo, Peer, Peers, Readiness,
+};
 use smt_base::output::{duration, print};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -24,7 +27,8 @@ pub struct Asked {
     /// The node's state directory, which holds its address. Takes precedence over --rpc
     #[arg(long, value_name = "DIR")]
     pub state: Option<PathBuf>,
-    /// URL of the node's endpoint [default: the node last started on this machine at port 9100 or 9401]
+    /// URL of the node's endpoint [default: the node last started on this machine at port 9100 or
+    /// 9401]
     #[arg(long, value_name = "URL", env = "SMT_RPC")]
     pub rpc: Option<String>,
     /// Print one line of JSON instead of text
@@ -44,7 +48,8 @@ impl Asked {
 
 /// Show a node's health and progress.
 ///
-/// Exit codes: 0 the node is ready; 3 it answers but is not ready, with the reasons; 1 it does not answer.
+/// Exit codes: 0 the node is ready; 3 it answers but is not ready, with the reasons; 1 it does not
+/// answer.
 #[derive(Debug, Args)]
 pub struct StatusCommand {
     #[command(flatten)]
@@ -100,29 +105,54 @@ fn describe(
         row("", reason.clone());
     }
     let global = cut.map_or("unknown".to_owned(), |cut| cut.epoch.to_string());
-    let kept =
-        if info.first_epoch.0 > 0 { format!(", payments kept from {} on", info.first_epoch) } else { String::new() };
+    let kept = if info.first_epoch.0 > 0 {
+        format!(", payments kept from {} on", info.first_epoch)
+    } else {
+        String::new()
+    };
     row("epoch", format!("{}, global cut {global}{kept}", info.epoch));
     let (met, known) = (connected(peers), peers.peers.len());
     row(
         "peers",
-        format!("{met} of {known} connected; the shard needs {} of its {} replicas", info.quorum, info.committee_size),
+        format!(
+            "{met} of {known} connected; the shard needs {} of its {} replicas",
+            info.quorum, info.committee_size
+        ),
     );
-    let judged: Vec<_> = seats.iter().flat_map(|all| &all.seats).filter(|seat| seat.signs.is_some()).collect();
+    let judged: Vec<_> =
+        seats.iter().flat_map(|all| &all.seats).filter(|seat| seat.signs.is_some()).collect();
     if !judged.is_empty() {
         let silent: Vec<_> = judged.iter().filter(|seat| seat.signs == Some(false)).collect();
-        let names: String =
-            silent.iter().map(|seat| format!("; {}/{}: {}", info.shard, seat.replica, signing(seat))).collect();
-        row("seats", format!("{} of {} sign{names}", judged.len().saturating_sub(silent.len()), judged.len()));
+        let names: String = silent
+            .iter()
+            .map(|seat| format!("; {}/{}: {}", info.shard, seat.replica, signing(seat)))
+            .collect();
+        row(
+            "seats",
+            format!(
+                "{} of {} sign{names}",
+                judged.len().saturating_sub(silent.len()),
+                judged.len()
+            ),
+        );
     }
     if let Some(counters) = counters {
         let refused: u64 = counters.payments_refused.iter().map(|refused| refused.count.0).sum();
         let (taken, waiting) = (counters.payments_received, counters.waiting);
         row("payments", format!("{taken} received, {refused} of them refused, {waiting} waiting"));
     }
-    row("budgets", format!("{} fuel and {} bytes a second", info.limits.fuel_per_second, info.limits.bytes_per_second));
+    row(
+        "budgets",
+        format!(
+            "{} fuel and {} bytes a second",
+            info.limits.fuel_per_second, info.limits.bytes_per_second
+        ),
+    );
     row("network", format!("{}, genesis {}", info.network, info.genesis_hash));
-    row("up", format!("{}, version {}", duration(Duration::from_millis(info.uptime_ms.0)), info.version));
+    row(
+        "up",
+        format!("{}, version {}", duration(Duration::from_millis(info.uptime_ms.0)), info.version),
+    );
     columns(&rows)
 }
 
@@ -141,28 +171,43 @@ impl PeersCommand {
     pub fn run(&self) -> anyhow::Result<ExitCode> {
         let Peers { mut peers } = self.asked.client()?.call::<GetPeers>(&Empty {})?;
         // Replicas in the order of their shards, then other peers.
-        peers.sort_by_key(|peer| (peer.shard.is_none(), peer.shard.clone().map(|shard| shard.0), peer.replica));
-        let text =
-            if self.asked.json { format!("{}\n", json!({ "peers": peers })) } else { columns(&peer_rows(&peers)) };
+        peers.sort_by_key(|peer| {
+            (peer.shard.is_none(), peer.shard.clone().map(|shard| shard.0), peer.replica)
+        });
+        let text = if self.asked.json {
+            format!("{}\n", json!({ "peers": peers }))
+        } else {
+            columns(&peer_rows(&peers))
+        };
         print(&text)?;
         Ok(ExitCode::SUCCESS)
     }
 }
 
 fn peer_rows(peers: &[Peer]) -> Vec<[String; 6]> {
-    let head = ["replica", "connected", "wire version", "round trip", "waiting", "peer"].map(str::to_owned);
+    let head = ["replica", "connected", "wire version", "round trip", "waiting", "peer"]
+        .map(str::to_owned);
     let row = |peer: &Peer| {
         let name = match (&peer.shard, peer.replica) {
             (Some(shard), Some(replica)) => format!("{}/{replica}", shard.0),
             _ => "-".to_owned(),
         };
-        let time = peer.round_trip_us.map_or("-".to_owned(), |us| format!("{}.{:03} ms", us.0 / 1000, us.0 % 1000));
+        let time = peer
+            .round_trip_us
+            .map_or("-".to_owned(), |us| format!("{}.{:03} ms", us.0 / 1000, us.0 % 1000));
         let id = match &peer.multiaddr {
             Some(at) => format!("{at}/p2p/{}", peer.peer_id),
             None => peer.peer_id.clone(),
         };
         let version = peer.wire_version.map_or("-".to_owned(), |version| version.to_string());
-        [name, if peer.connected { "yes" } else { "no" }.to_owned(), version, time, peer.waiting.to_string(), id]
+        [
+            name,
+            if peer.connected { "yes" } else { "no" }.to_owned(),
+            version,
+            time,
+            peer.waiting.to_string(),
+            id,
+        ]
     };
     std::iter::once(head).chain(peers.iter().map(row)).collect()
 }

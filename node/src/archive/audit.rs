@@ -1,4 +1,5 @@
-//! `smt-node archive receipt`, `statement` and `verify-statement`: proofs for somebody who has no archive.
+//! `smt-node archive receipt`, `statement` and `verify-statement`: proofs for somebody who has no
+//! archive.
 
 use super::common::{Dates, Local, Pinned, Progress, check_new, digest, explain, print};
 use crate::admin::table::columns;
@@ -37,11 +38,19 @@ impl MakeReceipt {
         let (mut arrival, mut gaps) = (None, String::new());
         for folder in self.archive.folders()? {
             let (shard, listing) = (folder.trust().shard(), folder.listing());
-            let span = self
-                .epoch
-                .map_or(listing.extent(), |epoch| Span { first: epoch, last: epoch }.within(listing.extent()));
-            gaps.extend(span.without(&listing.epochs()).iter().map(|gap| format!("; shard {shard} lacks {gap}")));
-            let Some(found) = self.search(&folder, span).map_err(|error| explain(&folder, error))? else { continue };
+            let span = self.epoch.map_or(listing.extent(), |epoch| {
+                Span { first: epoch, last: epoch }.within(listing.extent())
+            });
+            gaps.extend(
+                span.without(&listing.epochs())
+                    .iter()
+                    .map(|gap| format!("; shard {shard} lacks {gap}")),
+            );
+            let Some(found) =
+                self.search(&folder, span).map_err(|error| explain(&folder, error))?
+            else {
+                continue;
+            };
             // The payer's shard has the payment with its signature, so that is the better receipt.
             if !matches!(&found.record, Record::Credit(credit) if !shard.contains(&credit.payer)) {
                 return self.write(&found);
@@ -49,9 +58,9 @@ impl MakeReceipt {
             arrival = Some(found);
         }
         let place = self.epoch.map_or(String::new(), |epoch| format!(" in epoch {epoch}"));
-        self.write(
-            &arrival.with_context(|| format!("the archive has no payment or operation {}{place}{gaps}", self.id))?,
-        )
+        self.write(&arrival.with_context(|| {
+            format!("the archive has no payment or operation {}{place}{gaps}", self.id)
+        })?)
     }
 
     fn search(&self, folder: &Folder, span: Span) -> Result<Option<HistoryReceipt>, ArchiveError> {
@@ -71,7 +80,11 @@ impl MakeReceipt {
     fn write(&self, receipt: &HistoryReceipt) -> anyhow::Result<()> {
         write(&self.out, &receipt.to_bytes())?;
         let (shard, epoch) = (receipt.header.shard, receipt.proof.slot.epoch);
-        print(&format!("{} is in epoch {epoch} of shard {shard}; its receipt is in {}", self.id, self.out.display()))
+        print(&format!(
+            "{} is in epoch {epoch} of shard {shard}; its receipt is in {}",
+            self.id,
+            self.out.display()
+        ))
     }
 }
 
@@ -81,8 +94,8 @@ fn write(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
 
 /// Write the statement of a key's account for a range of dates, and print it.
 ///
-/// The file proves the opening and the closing balance, each payment in between, and that none is left out. It shows nothing about the other
-/// payments of the shard.
+/// The file proves the opening and the closing balance, each payment in between, and that none is
+/// left out. It shows nothing about the other payments of the shard.
 #[derive(Debug, Args)]
 pub(super) struct MakeStatement {
     /// The archive's directory
@@ -109,7 +122,8 @@ impl MakeStatement {
             .map_err(|error| anyhow!(error.message))?;
         if account.is_object() {
             bail!(
-                "that is an object, which has no seqs to prove a statement complete. `smt-node archive export postings` lists its payments"
+                "that is an object, which has no seqs to prove a statement complete. `smt-node \
+                 archive export postings` lists its payments"
             );
         }
         let shard = account.shard(known.genesis.level);
@@ -132,8 +146,8 @@ impl MakeStatement {
 
 /// Verify a statement offline, and print it.
 ///
-/// The exit code is 1 unless every line is true and none is left out. Compare the times of the opening and the closing balance with the
-/// dates that you have asked for.
+/// The exit code is 1 unless every line is true and none is left out. Compare the times of the
+/// opening and the closing balance with the dates that you have asked for.
 #[derive(Debug, Args)]
 pub(super) struct VerifyStatement {
     /// The statement
@@ -154,25 +168,37 @@ impl VerifyStatement {
 }
 
 /// Verifies a statement from `origin`, and shows what it proves.
-fn report(statement: &Statement, pinned: &Pinned, origin: &Path, as_json: bool) -> anyhow::Result<String> {
+fn report(
+    statement: &Statement,
+    pinned: &Pinned,
+    origin: &Path,
+    as_json: bool,
+) -> anyhow::Result<String> {
     let known = pinned.check(&statement.genesis, &origin.display())?;
     let (hrp, shard) = (known.genesis.hrp(), statement.account.shard(known.genesis.level));
-    let proven = statement.verify(&known.trust(shard)?).map_err(ArchiveError::invalid(origin.display()))?;
+    let proven =
+        statement.verify(&known.trust(shard)?).map_err(ArchiveError::invalid(origin.display()))?;
     let end = |(cut, account): (&Cut, Account)| {
         let time = (cut.epoch() > 0).then(|| time_text(cut.time_us()));
         json!({ "epoch": cut.epoch().to_string(), "time": time, "balance": account.balance.to_string(), "header": cut.header.digest().to_hex() })
     };
     let line = |line: &ProvenLine<'_>| {
         let (kind, credit) = match line.movement {
-            Movement::Payment(signed) => {
-                (if line.change < 0 { "paid" } else { "received" }, Some(Credit::of_payment(&signed.payment)))
+            Movement::Payment(signed) => (
+                if line.change < 0 { "paid" } else { "received" },
+                Some(Credit::of_payment(&signed.payment)),
+            ),
+            Movement::Credit(credit) if credit.is_fees_of(shard) => {
+                ("collected", Some(credit.clone()))
             }
-            Movement::Credit(credit) if credit.is_fees_of(shard) => ("collected", Some(credit.clone())),
-            Movement::Credit(credit) => (if credit.is_reply() { "returned" } else { "received" }, Some(credit.clone())),
+            Movement::Credit(credit) => {
+                (if credit.is_reply() { "returned" } else { "received" }, Some(credit.clone()))
+            }
             Movement::Void(_) => ("void", None),
         };
-        let other =
-            credit.as_ref().map(|credit| if line.change < 0 { credit.payee } else { credit.payer }.to_bech32(hrp));
+        let other = credit
+            .as_ref()
+            .map(|credit| if line.change < 0 { credit.payee } else { credit.payer }.to_bech32(hrp));
         json!({
             "date": time_text(line.day_us).get(..10), "epoch": line.epoch.to_string(), "kind": kind, "counterparty": other,
             "amount": credit.as_ref().map(|credit| credit.amount.to_string()), "change": line.change.to_string(),
@@ -180,13 +206,16 @@ fn report(statement: &Statement, pinned: &Pinned, origin: &Path, as_json: bool) 
             "memo": credit.as_ref().and_then(Credit::memo).map(hex::encode),
         })
     };
-    let (account, opening, closing) = (statement.account.to_bech32(hrp), end(proven.opening), end(proven.closing));
+    let (account, opening, closing) =
+        (statement.account.to_bech32(hrp), end(proven.opening), end(proven.closing));
     let lines: Vec<Value> = proven.lines.iter().map(line).collect();
     if as_json {
         return Ok(json!({ "ok": true, "account": account, "opening": opening, "closing": closing, "lines": lines })
             .to_string());
     }
-    let text = |value: &Value, field: &str| value.get(field).and_then(Value::as_str).unwrap_or_default().to_owned();
+    let text = |value: &Value, field: &str| {
+        value.get(field).and_then(Value::as_str).unwrap_or_default().to_owned()
+    };
     let balance = |end: &Value| {
         let time = end.get("time").and_then(Value::as_str).unwrap_or("the genesis");
         format!("{} at {time} (epoch {})", text(end, "balance"), text(end, "epoch"))
@@ -199,7 +228,8 @@ fn report(statement: &Statement, pinned: &Pinned, origin: &Path, as_json: bool) 
         columns(&Vec::from_iter([COLUMNS.map(str::to_owned)].into_iter().chain(rows)))
     };
     Ok(format!(
-        "statement of {account}\nopening balance {}\n\n{listed}\nclosing balance {}\nverified: these are all its payments between these two times",
+        "statement of {account}\nopening balance {}\n\n{listed}\nclosing balance {}\nverified: \
+         these are all its payments between these two times",
         balance(&opening),
         balance(&closing)
     ))

@@ -36,8 +36,17 @@ pub(super) struct Known {
 
 impl Pinned {
     /// Verifies the bytes of a genesis file, which `origin` names.
-    pub(super) fn check(&self, bytes: &[u8], origin: &dyn std::fmt::Display) -> anyhow::Result<Known> {
-        let invalid = || format!("the genesis in {origin} is damaged; replace it with a copy from any node or archive");
+    pub(super) fn check(
+        &self,
+        bytes: &[u8],
+        origin: &dyn std::fmt::Display,
+    ) -> anyhow::Result<Known> {
+        let invalid = || {
+            format!(
+                "the genesis in {origin} is damaged; replace it with a copy from any node or \
+                 archive"
+            )
+        };
         let genesis = Genesis::from_bytes(bytes, MAX_GENESIS_BYTES).with_context(invalid)?;
         let (network, found) = smt_genesis::network_of(&genesis).with_context(invalid)?;
         ensure!(
@@ -51,8 +60,9 @@ impl Pinned {
     /// Verifies the genesis of the archive in `dir`.
     pub(super) fn open(&self, dir: &Path) -> anyhow::Result<Known> {
         let path = dir.join(GENESIS);
-        let bytes = std::fs::read(&path)
-            .with_context(|| format!("{} is no archive: cannot read {}", dir.display(), path.display()))?;
+        let bytes = std::fs::read(&path).with_context(|| {
+            format!("{} is no archive: cannot read {}", dir.display(), path.display())
+        })?;
         self.check(&bytes, &dir.display())
     }
 }
@@ -69,7 +79,8 @@ impl Known {
         Trust::new(&self.network, shard).context("the genesis has no such shard")
     }
 
-    /// The folder of a shard, which may be empty. It has learnt the shard's committees from its newest segment.
+    /// The folder of a shard, which may be empty. It has learnt the shard's committees from its
+    /// newest segment.
     pub(super) fn folder(&self, dir: &Path, shard: ShardAddress) -> anyhow::Result<Folder> {
         let folder = Folder::open(dir, self.genesis.clone(), Arc::new(self.trust(shard)?))?;
         // Whoever needs that segment will report what is wrong with it.
@@ -96,7 +107,9 @@ impl Local {
         let known = self.pinned.open(&self.dir)?;
         let wanted = known.shards(self.shard.as_deref())?;
         let present = wanted.iter().filter(|shard| self.dir.join(shard.to_string()).is_dir());
-        let mut folders = present.map(|shard| known.folder(&self.dir, *shard)).collect::<anyhow::Result<Vec<_>>>()?;
+        let mut folders = present
+            .map(|shard| known.folder(&self.dir, *shard))
+            .collect::<anyhow::Result<Vec<_>>>()?;
         folders.retain(|folder| folder.listing().extent().last > 0);
         ensure!(
             !folders.is_empty(),
@@ -105,7 +118,11 @@ impl Local {
             self.shard.as_ref().map_or("", |_| " of that shard")
         );
         if folders.len() < wanted.len() {
-            say(&format!("note: the archive has {} of the network's {} shards", folders.len(), wanted.len()));
+            say(&format!(
+                "note: the archive has {} of the network's {} shards",
+                folders.len(),
+                wanted.len()
+            ));
         }
         for folder in folders.iter().filter(|folder| folder.listing().start > 1) {
             say(&format!(
@@ -127,19 +144,26 @@ pub(super) struct Moment {
 
 /// Parses `2026-03-31` or `2026-03-31T12:00:00Z`.
 pub(super) fn moment(text: &str) -> Result<Moment, &'static str> {
-    let (instant, length_us) =
-        if text.len() == 10 { (format!("{text}T00:00:00Z"), 86_400_000_000) } else { (text.to_owned(), 0) };
-    let since = humantime::parse_rfc3339_weak(&instant).ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+    let (instant, length_us) = if text.len() == 10 {
+        (format!("{text}T00:00:00Z"), 86_400_000_000)
+    } else {
+        (text.to_owned(), 0)
+    };
+    let since = humantime::parse_rfc3339_weak(&instant)
+        .ok()
+        .and_then(|time| time.duration_since(UNIX_EPOCH).ok());
     let begins_us = since.and_then(|since| u64::try_from(since.as_micros()).ok());
-    let begins_us =
-        begins_us.ok_or("expected a day such as 2026-03-31, or a time in UTC such as 2026-03-31T12:00:00Z")?;
+    let begins_us = begins_us.ok_or(
+        "expected a day such as 2026-03-31, or a time in UTC such as 2026-03-31T12:00:00Z",
+    )?;
     Ok(Moment { begins_us, ends_us: begins_us.saturating_add(length_us) })
 }
 
 /// A range of dates.
 #[derive(Debug, Args)]
 pub(super) struct Dates {
-    /// The first day, such as 2026-03-01, or a time such as 2026-03-01T12:00:00Z. Days are in UTC [default: the archive's beginning]
+    /// The first day, such as 2026-03-01, or a time such as 2026-03-01T12:00:00Z. Days are in UTC
+    /// [default: the archive's beginning]
     #[arg(long, value_name = "DATE", value_parser = moment)]
     from: Option<Moment>,
     /// The last day, which is included, or the time at which to end [default: the archive's end]
@@ -148,7 +172,8 @@ pub(super) struct Dates {
 }
 
 impl Dates {
-    /// The epochs whose cuts lie in the range. It fails unless the folder has all of them, as far as it reaches.
+    /// The epochs whose cuts lie in the range. It fails unless the folder has all of them, as far
+    /// as it reaches.
     pub(super) fn span(&self, folder: &Folder) -> anyhow::Result<Span> {
         if self.from.zip(self.to).is_some_and(|(from, to)| from.begins_us >= to.ends_us) {
             bail!("--from is not before --to");
@@ -158,14 +183,24 @@ impl Dates {
             let first = self.from.map_or(Ok(extent.first), |from| {
                 folder.epoch_before(from.begins_us).map(|last| last.saturating_add(1))
             })?;
-            let span = Span { first, last: self.to.map_or(Ok(extent.last), |to| folder.epoch_before(to.ends_us))? };
+            let span = Span {
+                first,
+                last: self.to.map_or(Ok(extent.last), |to| folder.epoch_before(to.ends_us))?,
+            };
             folder.require(span).map(|()| span)
         };
         let span = find().map_err(|error| explain(folder, error))?;
         let end = || time_of(folder, extent.last);
-        ensure!(span.first <= extent.last, "the archive of shard {shard} ends earlier than --from, at {}", end());
+        ensure!(
+            span.first <= extent.last,
+            "the archive of shard {shard} ends earlier than --from, at {}",
+            end()
+        );
         if self.to.is_some() && span.last == extent.last {
-            say(&format!("note: the archive of shard {shard} ends earlier than --to, at {}", end()));
+            say(&format!(
+                "note: the archive of shard {shard} ends earlier than --to, at {}",
+                end()
+            ));
         }
         Ok(span)
     }
@@ -177,17 +212,25 @@ pub(super) fn explain(folder: &Folder, error: ArchiveError) -> anyhow::Error {
     match error {
         ArchiveError::Missing(span) if span.last < start && lacks_opening(folder) => {
             anyhow::anyhow!(
-                "shard {shard}: the archive lacks its opening balances. `smt-node archive fetch` copies them from another archive"
+                "shard {shard}: the archive lacks its opening balances. `smt-node archive fetch` \
+                 copies them from another archive"
             )
         }
         ArchiveError::Missing(span) if span.last < start => {
-            anyhow::anyhow!("shard {shard}: {error}, because it was pruned. It begins at {}", time_of(folder, start))
+            anyhow::anyhow!(
+                "shard {shard}: {error}, because it was pruned. It begins at {}",
+                time_of(folder, start)
+            )
         }
         ArchiveError::Missing(_) => {
-            anyhow::anyhow!("shard {shard}: {error}. `smt-node archive fetch` copies them from another archive")
+            anyhow::anyhow!(
+                "shard {shard}: {error}. `smt-node archive fetch` copies them from another archive"
+            )
         }
         ArchiveError::Invalid { .. } => {
-            anyhow::anyhow!("{error}. Run `smt-node archive verify --set-aside`, and fetch it again")
+            anyhow::anyhow!(
+                "{error}. Run `smt-node archive verify --set-aside`, and fetch it again"
+            )
         }
         other => other.into(),
     }
@@ -211,7 +254,11 @@ pub(super) fn print(text: &str) -> anyhow::Result<()> {
 
 /// Fails if a file that the command is about to write exists.
 pub(super) fn check_new(path: &Path) -> anyhow::Result<()> {
-    ensure!(std::fs::symlink_metadata(path).is_err(), "{} already exists and is not overwritten", path.display());
+    ensure!(
+        std::fs::symlink_metadata(path).is_err(),
+        "{} already exists and is not overwritten",
+        path.display()
+    );
     Ok(())
 }
 
@@ -226,13 +273,20 @@ pub(super) struct Progress {
 impl Progress {
     pub(super) fn new(verb: &str, folder: &Folder, last: u64) -> Progress {
         let what = format!("{verb} shard {}", folder.trust().shard());
-        Progress { what, last, shown: Cell::new(Instant::now()), is_terminal: std::io::stderr().is_terminal() }
+        Progress {
+            what,
+            last,
+            shown: Cell::new(Instant::now()),
+            is_terminal: std::io::stderr().is_terminal(),
+        }
     }
 
-    /// Notes that the work has reached an epoch. It returns `true`, so it serves as a [`GoesOn`](smt_archive::folder::GoesOn).
+    /// Notes that the work has reached an epoch. It returns `true`, so it serves as a
+    /// [`GoesOn`](smt_archive::folder::GoesOn).
     pub(super) fn reach(&self, epoch: u64) -> bool {
         // A terminal's line is overwritten, but a log gets a new one each time.
-        let (pause, show): (u64, fn(&str)) = if self.is_terminal { (1, output::overwrite) } else { (5, say) };
+        let (pause, show): (u64, fn(&str)) =
+            if self.is_terminal { (1, output::overwrite) } else { (5, say) };
         if self.shown.get().elapsed() >= Duration::from_secs(pause) {
             self.shown.set(Instant::now());
             show(&format!("{}: epoch {epoch} of {}", self.what, self.last));

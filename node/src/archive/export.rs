@@ -24,8 +24,8 @@ const NOTE: Duration = Duration::from_secs(2);
 
 /// Write a table of an archive as CSV or JSON Lines.
 ///
-/// Every row is verified against its shard's signed headers before it is written, and the command fails at a gap. With --out, an interrupted
-/// run continues when you repeat the command.
+/// Every row is verified against its shard's signed headers before it is written, and the command
+/// fails at a gap. With --out, an interrupted run continues when you repeat the command.
 #[derive(Debug, Args)]
 pub(super) struct Export {
     /// The table
@@ -48,7 +48,8 @@ enum Table {
     Payments,
     /// The payments that have arrived from other shards
     Credits,
-    /// The opening balances and every change of a balance. The sum of an account's rows is its last balance
+    /// The opening balances and every change of a balance. The sum of an account's rows is its last
+    /// balance
     Postings,
     /// The operations that have run, with their outcomes
     Operations,
@@ -69,27 +70,37 @@ impl Table {
         let own = match self {
             Table::Payments | Table::Credits => "id kind payer seq payee amount fee memo",
             Table::Postings => "account amount reason id",
-            Table::Operations => "id ordinal object caller method arguments arguments_json answer answer_json error",
+            Table::Operations => {
+                "id ordinal object caller method arguments arguments_json answer answer_json error"
+            }
             Table::Events => "operation ordinal number object name value value_json",
         };
         ["shard", "epoch", "time"].into_iter().chain(own.split(' '))
     }
 
     /// Its rows for one cut, as JSON objects.
-    fn rows<'a>(self, folder: &'a Folder, decided: &'a Decided) -> Box<dyn Iterator<Item = Value> + 'a> {
+    fn rows<'a>(
+        self,
+        folder: &'a Folder,
+        decided: &'a Decided,
+    ) -> Box<dyn Iterator<Item = Value> + 'a> {
         if self == Table::Postings {
             let postings = balances::postings(decided, folder.trust().fee).into_iter();
-            return Box::new(
-                postings.map(|one| posting(folder, &decided.cut, (one.account, one.amount), one.reason, Some(one.id))),
-            );
+            return Box::new(postings.map(|one| {
+                posting(folder, &decided.cut, (one.account, one.amount), one.reason, Some(one.id))
+            }));
         }
         Box::new(rows(decided, folder.genesis(), 0).filter_map(move |row| match (self, row) {
-            (Table::Payments, Row::Payment(row)) | (Table::Credits, Row::Credit(row)) => Some(json!(row)),
+            (Table::Payments, Row::Payment(row)) | (Table::Credits, Row::Credit(row)) => {
+                Some(json!(row))
+            }
             (Table::Operations, Row::Operation(row)) => Some(with_json(
                 json!(row),
                 [("arguments_json", row.arguments.as_ref()), ("answer_json", row.answer.as_ref())],
             )),
-            (Table::Events, Row::Event(row)) => Some(with_json(json!(row), [("value_json", Some(&row.value))])),
+            (Table::Events, Row::Event(row)) => {
+                Some(with_json(json!(row), [("value_json", Some(&row.value))]))
+            }
             _ => None,
         }))
     }
@@ -117,9 +128,12 @@ fn with_json<const N: usize>(mut row: Value, fields: [(&str, Option<&HexBytes>);
             other => serde_json::to_value(other).unwrap_or_default(),
         }
     }
-    let text =
-        |bytes: &HexBytes| ciborium::from_reader(bytes.0.as_slice()).ok().map(|value| convert(value).to_string());
-    let texts = fields.into_iter().filter_map(|(name, bytes)| Some((name.to_owned(), text(bytes?)?.into())));
+    let text = |bytes: &HexBytes| {
+        ciborium::from_reader(bytes.0.as_slice()).ok().map(|value| convert(value).to_string())
+    };
+    let texts = fields
+        .into_iter()
+        .filter_map(|(name, bytes)| Some((name.to_owned(), text(bytes?)?.into())));
     if let Value::Object(row) = &mut row {
         row.extend(texts);
     }
@@ -155,11 +169,15 @@ impl Output {
         let mut writer: Box<dyn Write> = Box::new(io::stdout());
         if let Some(path) = path {
             let (mut part, note_path) = (
-                File::options().create(true).append(true).open(path.with_added_extension("part"))?,
+                File::options()
+                    .create(true)
+                    .append(true)
+                    .open(path.with_added_extension("part"))?,
                 path.with_added_extension("progress"),
             );
             part.try_lock().map_err(|_| io::Error::other("another export is writing it"))?;
-            let earlier: Option<Note> = fs::read(&note_path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
+            let earlier: Option<Note> =
+                fs::read(&note_path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
             let length = part.seek(SeekFrom::End(0))?;
             match earlier.filter(|earlier| earlier.job == note.job && earlier.bytes <= length) {
                 Some(earlier) => note = earlier,
@@ -169,7 +187,14 @@ impl Output {
             (writer, file) = (Box::new(part.try_clone()?), Some((part, note_path)));
         }
         let Export { table, format, .. } = *export;
-        let mut output = Output { table, format, writer: BufWriter::new(writer), file, note, noted: Instant::now() };
+        let mut output = Output {
+            table,
+            format,
+            writer: BufWriter::new(writer),
+            file,
+            note,
+            noted: Instant::now(),
+        };
         if output.note.bytes > 0 {
             say("continuing an interrupted export");
         } else if format == Format::Csv {
@@ -181,7 +206,9 @@ impl Output {
     fn write(&mut self, rows: impl Iterator<Item = Value>) -> io::Result<()> {
         if self.format == Format::Jsonl {
             // This escapes what a terminal would obey, and the value stays the same.
-            return rows.into_iter().try_for_each(|row| writeln!(self.writer, "{}", one_line(&row.to_string())));
+            return rows
+                .into_iter()
+                .try_for_each(|row| writeln!(self.writer, "{}", one_line(&row.to_string())));
         }
         let mut text = csv::Writer::from_writer(Vec::new());
         for row in rows {
@@ -192,7 +219,9 @@ impl Output {
 
     /// Notes from time to time that all rows up to an epoch of a shard are written.
     fn reach(&mut self, shard: u32, epoch: u64) -> io::Result<()> {
-        let Some((file, path)) = self.file.as_ref().filter(|_| self.noted.elapsed() >= NOTE) else { return Ok(()) };
+        let Some((file, path)) = self.file.as_ref().filter(|_| self.noted.elapsed() >= NOTE) else {
+            return Ok(());
+        };
         self.writer.flush()?;
         file.sync_data()?;
         (self.note.bytes, self.note.reached, self.noted) =
@@ -211,11 +240,14 @@ impl Output {
     }
 }
 
-/// A value as a cell of CSV. Programs choose the names of events and errors, so those must not be formulas for a spreadsheet.
+/// A value as a cell of CSV. Programs choose the names of events and errors, so those must not be
+/// formulas for a spreadsheet.
 fn cell(column: &str, value: Option<&Value>) -> String {
     match value {
         None | Some(Value::Null) => String::new(),
-        Some(Value::String(text)) if matches!(column, "name" | "error") && text.starts_with(['=', '+', '-', '@']) => {
+        Some(Value::String(text))
+            if matches!(column, "name" | "error") && text.starts_with(['=', '+', '-', '@']) =>
+        {
             format!("'{}", one_line(text))
         }
         Some(Value::String(text)) => one_line(text),
@@ -228,13 +260,25 @@ impl Export {
         let path = self.out.as_deref();
         path.map_or(Ok(()), check_new)?;
         let folders = self.archive.folders()?;
-        let spans = folders.iter().map(|folder| self.dates.span(folder)).collect::<anyhow::Result<Vec<Span>>>()?;
-        let writing =
-            || format!("writing {}", path.map_or("to standard output".into(), |path| path.display().to_string()));
+        let spans = folders
+            .iter()
+            .map(|folder| self.dates.span(folder))
+            .collect::<anyhow::Result<Vec<Span>>>()?;
+        let writing = || {
+            format!(
+                "writing {}",
+                path.map_or("to standard output".into(), |path| path.display().to_string())
+            )
+        };
         let mut output = Output::open(self, path).with_context(writing)?;
-        let written =
-            folders.iter().zip(spans).try_for_each(|(folder, span)| self.write_shard(folder, span, &mut output));
-        match written.and_then(|()| Ok(output.finish(path)?)).map_err(anyhow::Error::downcast::<io::Error>) {
+        let written = folders
+            .iter()
+            .zip(spans)
+            .try_for_each(|(folder, span)| self.write_shard(folder, span, &mut output));
+        match written
+            .and_then(|()| Ok(output.finish(path)?))
+            .map_err(anyhow::Error::downcast::<io::Error>)
+        {
             // A reader such as `head` has seen enough.
             Err(Ok(error)) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
             Err(Ok(error)) => Err(error).with_context(writing),
@@ -244,15 +288,23 @@ impl Export {
     }
 
     fn write_shard(&self, folder: &Folder, span: Span, output: &mut Output) -> anyhow::Result<()> {
-        let (shard, progress) = (folder.trust().shard().index(), Progress::new("exporting", folder, span.last));
+        let (shard, progress) =
+            (folder.trust().shard().index(), Progress::new("exporting", folder, span.last));
         let first = match output.note.reached {
             Some((reached, _)) if reached > shard => return Ok(()),
             Some((reached, epoch)) if reached == shard => epoch.saturating_add(1),
             _ if self.table == Table::Postings => {
-                let opening = Balances::at(folder, span.first.saturating_sub(1), &|epoch| progress.reach(epoch));
+                let opening = Balances::at(folder, span.first.saturating_sub(1), &|epoch| {
+                    progress.reach(epoch)
+                });
                 let opening = opening.map_err(|error| explain(folder, error))?;
-                let balances = opening.accounts().iter().map(|(address, account)| (*address, account.balance.0.into()));
-                output.write(balances.map(|balance| posting(folder, opening.cut(), balance, Reason::Opening, None)))?;
+                let balances = opening
+                    .accounts()
+                    .iter()
+                    .map(|(address, account)| (*address, account.balance.0.into()));
+                output.write(balances.map(|balance| {
+                    posting(folder, opening.cut(), balance, Reason::Opening, None)
+                }))?;
                 span.first
             }
             _ => span.first,

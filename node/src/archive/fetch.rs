@@ -19,8 +19,8 @@ const PASSES: usize = 3;
 
 /// Copy the files that an archive lacks from a published one.
 ///
-/// Each file is verified before it is kept, so the web server needs no trust. Repeat the command to continue an interrupted run, or to get the
-/// newest epochs. The exit code is 1 if a gap remains.
+/// Each file is verified before it is kept, so the web server needs no trust. Repeat the command to
+/// continue an interrupted run, or to get the newest epochs. The exit code is 1 if a gap remains.
 #[derive(Debug, Args)]
 pub(super) struct Fetch {
     /// The published archive, which has genesis.bin directly under it
@@ -50,17 +50,27 @@ impl Fetch {
         ensure!(shards > 0, "{} publishes no index.json for any of these shards", self.mirror);
         if failed > 0 {
             bail!(
-                "{failed} file(s) were not copied, and the others are kept. Repeat the command, or use another archive"
+                "{failed} file(s) were not copied, and the others are kept. Repeat the command, \
+                 or use another archive"
             );
         }
-        ensure!(!has_gaps, "{} does not have the missing epochs, so fetch them from another archive", self.mirror);
+        ensure!(
+            !has_gaps,
+            "{} does not have the missing epochs, so fetch them from another archive",
+            self.mirror
+        );
         Ok(())
     }
 
     /// Returns the files that have failed.
-    fn copy_shard(&self, folder: &Folder, mut listing: Listing) -> anyhow::Result<Vec<ArchiveError>> {
+    fn copy_shard(
+        &self,
+        folder: &Folder,
+        mut listing: Listing,
+    ) -> anyhow::Result<Vec<ArchiveError>> {
         folder.sweep()?;
-        let is_new = folder.listing().epochs().first().is_none_or(|run| *run.start() >= listing.start);
+        let is_new =
+            folder.listing().epochs().first().is_none_or(|run| *run.start() >= listing.start);
         let (shard, mut copied) = (folder.trust().shard(), 0);
         let mut failures = self.copy_files(folder, &listing, &mut copied)?;
         let is_gone = |failure: &ArchiveError| matches!(failure, ArchiveError::Fetch { source, .. } if source.kind() == ErrorKind::NotFound);
@@ -70,7 +80,8 @@ impl Fetch {
                 failures = self.copy_files(folder, &listing, &mut copied)?;
             }
         }
-        // A new copy of a pruned archive begins where that does. The web server only claims a start, so verified files have to bear it out.
+        // A new copy of a pruned archive begins where that does. The web server only claims a
+        // start, so verified files have to bear it out.
         let (own, start) = (folder.listing(), listing.start);
         if is_new
             && own.start < start
@@ -86,8 +97,11 @@ impl Fetch {
         }
         folder.publish()?;
         let extent = folder.listing().extent();
-        let gaps: String =
-            extent.without(&folder.listing().epochs()).iter().map(|gap| format!("; it still lacks {gap}")).collect();
+        let gaps: String = extent
+            .without(&folder.listing().epochs())
+            .iter()
+            .map(|gap| format!("; it still lacks {gap}"))
+            .collect();
         print(&format!(
             "shard {shard}: copied {copied} file(s); the archive reaches epoch {} ({}){gaps}",
             extent.last,
@@ -96,13 +110,20 @@ impl Fetch {
         Ok(failures)
     }
 
-    fn copy_files(&self, folder: &Folder, listing: &Listing, copied: &mut usize) -> anyhow::Result<Vec<ArchiveError>> {
+    fn copy_files(
+        &self,
+        folder: &Folder,
+        listing: &Listing,
+        copied: &mut usize,
+    ) -> anyhow::Result<Vec<ArchiveError>> {
         let (own, mut failures) = (folder.listing(), Vec::new());
         let (windows, epochs) = (union(own.windows.iter().copied()), own.epochs());
         let wanted = Span { last: listing.extent().last, ..own.extent() };
         let progress = Progress::new("copying", folder, wanted.last);
         let goes_on = |epoch| progress.reach(epoch);
-        let is_lacking = |span: &Span| !span.without(if span.is_window() { &windows } else { &epochs }).is_empty();
+        let is_lacking = |span: &Span| {
+            !span.without(if span.is_window() { &windows } else { &epochs }).is_empty()
+        };
         let segments = listing.segments(wanted).filter(is_lacking).map(|span| {
             progress.reach(span.first);
             self.mirror.copy_segment(folder, span, &goes_on, |_| Ok(())).map(drop)
@@ -111,7 +132,9 @@ impl Fetch {
             .checkpoints
             .range(wanted.first.saturating_sub(1)..)
             .filter(|epoch| !own.checkpoints.contains(epoch));
-        for outcome in segments.chain(checkpoints.map(|epoch| self.mirror.copy_checkpoint(folder, *epoch))) {
+        for outcome in
+            segments.chain(checkpoints.map(|epoch| self.mirror.copy_checkpoint(folder, *epoch)))
+        {
             match outcome {
                 Ok(()) => *copied = copied.saturating_add(1),
                 Err(local @ ArchiveError::File { .. }) => return Err(local.into()),

@@ -9,8 +9,9 @@ use smt_archive::{ArchiveError, Folder, Span};
 
 /// Delete the oldest files of an archive.
 ///
-/// It first writes a checkpoint with the balances at the new beginning, so that statements and exports still work. Only whole segments are
-/// deleted, so up to 255 older epochs stay. A running node does not fetch the deleted epochs again.
+/// It first writes a checkpoint with the balances at the new beginning, so that statements and
+/// exports still work. Only whole segments are deleted, so up to 255 older epochs stay. A running
+/// node does not fetch the deleted epochs again.
 #[derive(Debug, Args)]
 pub(super) struct Prune {
     #[command(flatten)]
@@ -38,14 +39,23 @@ impl Prune {
             Err(ArchiveError::Missing(gap)) => gap.first.saturating_sub(1),
             found => found.map_err(|error| explain(folder, error))?,
         };
-        // The newest segment always stays, because it certifies the checkpoint. An interrupted run may have left files before the start.
-        let start = Span::window_of(last_old.saturating_add(1).min(extent.last)).first.max(extent.first);
-        let oldest = listing.epochs().first().map_or(extent.first, |run| extent.first.min(*run.start()));
+        // The newest segment always stays, because it certifies the checkpoint. An interrupted run
+        // may have left files before the start.
+        let start =
+            Span::window_of(last_old.saturating_add(1).min(extent.last)).first.max(extent.first);
+        let oldest =
+            listing.epochs().first().map_or(extent.first, |run| extent.first.min(*run.start()));
         let old = Span { first: oldest, last: start.saturating_sub(1) };
         if old.count() == 0 {
-            return Ok(format!("nothing to delete, because no whole segment of {WINDOW_EPOCHS} epochs is that old"));
+            return Ok(format!(
+                "nothing to delete, because no whole segment of {WINDOW_EPOCHS} epochs is that old"
+            ));
         }
-        let base = listing.checkpoints.range(..=old.last).next_back().map_or(1, |epoch| epoch.saturating_add(1));
+        let base = listing
+            .checkpoints
+            .range(..=old.last)
+            .next_back()
+            .map_or(1, |epoch| epoch.saturating_add(1));
         if let Err(gap) = folder.require(Span { first: base, ..old }) {
             // The first window that begins after a later checkpoint.
             let later = listing
@@ -54,10 +64,16 @@ impl Prune {
                 .next()
                 .map(|epoch| Span::window_of(*epoch).last.saturating_add(1));
             let advice = match later.filter(|start| *start <= extent.last) {
-                Some(start) => format!("The earliest time that works is --before {}", time_of(folder, start)),
-                None => "Its node writes new balances after a gap, so try again in some minutes".to_owned(),
+                Some(start) => {
+                    format!("The earliest time that works is --before {}", time_of(folder, start))
+                }
+                None => "Its node writes new balances after a gap, so try again in some minutes"
+                    .to_owned(),
             };
-            bail!("shard {}: the balances at that time are unknown, because {gap}. {advice}", folder.trust().shard());
+            bail!(
+                "shard {}: the balances at that time are unknown, because {gap}. {advice}",
+                folder.trust().shard()
+            );
         }
         let what = format!("{old}, so that the archive begins at {}", time_of(folder, start));
         if !self.yes {

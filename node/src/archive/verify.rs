@@ -18,10 +18,12 @@ use std::time::{Duration, Instant};
 /// The time between two notes of progress.
 const NOTE: Duration = Duration::from_secs(2);
 
-/// Verify every segment and checkpoint of an archive, and name those that are damaged, forged or missing.
+/// Verify every segment and checkpoint of an archive, and name those that are damaged, forged or
+/// missing.
 ///
-/// It verifies the committees' signatures, the chain of headers, every payment and operation, and the payers' signatures. The exit code is 1
-/// if anything is wrong. An interrupted run continues when you repeat the command.
+/// It verifies the committees' signatures, the chain of headers, every payment and operation, and
+/// the payers' signatures. The exit code is 1 if anything is wrong. An interrupted run continues
+/// when you repeat the command.
 #[derive(Debug, Args)]
 pub(super) struct Verify {
     #[command(flatten)]
@@ -31,8 +33,9 @@ pub(super) struct Verify {
     set_aside: bool,
 }
 
-/// How far an earlier run has come without finding anything wrong: for each shard an epoch, and a hash of the [stamps](stamp) of all whole
-/// windows up to it. It is kept in the user's cache, because a file in the archive could come from a forger.
+/// How far an earlier run has come without finding anything wrong: for each shard an epoch, and a
+/// hash of the [stamps](stamp) of all whole windows up to it. It is kept in the user's cache,
+/// because a file in the archive could come from a forger.
 type Note = BTreeMap<String, (u64, String)>;
 
 /// One run of the command.
@@ -47,15 +50,18 @@ struct Run {
 impl Verify {
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let (folders, path) = (self.archive.folders()?, self.note_path());
-        let earlier = path.as_ref().and_then(|path| serde_json::from_slice(&std::fs::read(path).ok()?).ok());
+        let earlier =
+            path.as_ref().and_then(|path| serde_json::from_slice(&std::fs::read(path).ok()?).ok());
         let note = earlier.unwrap_or_default();
-        let mut run = Run { note, path, noted: Instant::now(), set_aside: self.set_aside, problems: 0 };
+        let mut run =
+            Run { note, path, noted: Instant::now(), set_aside: self.set_aside, problems: 0 };
         folders.iter().try_for_each(|folder| run.verify(folder))?;
         // Most runs are too short to leave a note.
         drop(run.path.map(std::fs::remove_file));
         ensure!(
             run.problems == 0,
-            "the archive has {} problem(s). Its node fetches missing files if a peer has them, and so does `smt-node archive fetch`",
+            "the archive has {} problem(s). Its node fetches missing files if a peer has them, \
+             and so does `smt-node archive fetch`",
             run.problems
         );
         Ok(())
@@ -65,8 +71,16 @@ impl Verify {
         let cache = std::env::var_os("XDG_CACHE_HOME")
             .map(PathBuf::from)
             .or_else(|| Some(std::env::home_dir()?.join(".cache")))?;
-        let named = format!("{} {:?}", self.archive.pinned.genesis_hash, self.archive.dir.canonicalize().ok()?);
-        Some(cache.join("smt-node").join(format!("archive-verify-{}.json", blake3::hash(named.as_bytes()))))
+        let named = format!(
+            "{} {:?}",
+            self.archive.pinned.genesis_hash,
+            self.archive.dir.canonicalize().ok()?
+        );
+        Some(
+            cache
+                .join("smt-node")
+                .join(format!("archive-verify-{}.json", blake3::hash(named.as_bytes()))),
+        )
     }
 }
 
@@ -88,7 +102,9 @@ impl Run {
             let loaded = match folder.cut(*epoch) {
                 Err(_) if *epoch > extent.last => {
                     let flaw = Flaw::Malformed("it is newer than the last segment");
-                    Err(ArchiveError::invalid(folder.path(&checkpoint_name(*epoch)).display())(flaw))
+                    Err(ArchiveError::invalid(folder.path(&checkpoint_name(*epoch)).display())(
+                        flaw,
+                    ))
                 }
                 // Its segment is damaged or missing, which has its own report.
                 Err(_) => Ok(()),
@@ -97,24 +113,38 @@ impl Run {
             self.check(folder, &checkpoint_name(*epoch), loaded)?;
         }
         let gaps = extent.without(&listing.epochs()).into_iter().map(|gap| gap.to_string());
-        for missing in gaps.chain(lacks_opening(folder).then(|| checkpoint_name(extent.first.saturating_sub(1)))) {
+        for missing in gaps
+            .chain(lacks_opening(folder).then(|| checkpoint_name(extent.first.saturating_sub(1))))
+        {
             self.problems = self.problems.saturating_add(1);
             print(&format!("shard {shard} lacks {missing}"))?;
         }
         if self.problems > before {
             return Ok(());
         }
-        let (from, to, last) =
-            (time_of(folder, extent.first), time_of(folder, extent.last), folder.cut(extent.last)?.header.digest());
-        print(&format!("shard {shard}: verified {extent}, from {from} to {to}; the last header is {last}"))
+        let (from, to, last) = (
+            time_of(folder, extent.first),
+            time_of(folder, extent.last),
+            folder.cut(extent.last)?.header.digest(),
+        );
+        print(&format!(
+            "shard {shard}: verified {extent}, from {from} to {to}; the last header is {last}"
+        ))
     }
 
     /// Reports a file that has failed.
-    fn check(&mut self, folder: &Folder, name: &str, outcome: Result<(), ArchiveError>) -> anyhow::Result<()> {
+    fn check(
+        &mut self,
+        folder: &Folder,
+        name: &str,
+        outcome: Result<(), ArchiveError>,
+    ) -> anyhow::Result<()> {
         let Err(error) = outcome else { return Ok(()) };
         self.problems = self.problems.saturating_add(1);
         let remedy = match error {
-            ArchiveError::Invalid { .. } if self.set_aside => folder.set_aside(name).map(|()| ". It is set aside")?,
+            ArchiveError::Invalid { .. } if self.set_aside => {
+                folder.set_aside(name).map(|()| ". It is set aside")?
+            }
             ArchiveError::Invalid { .. } => ". Add --set-aside, so that it counts as missing",
             _ => "",
         };
@@ -123,21 +153,32 @@ impl Run {
 
     /// The last epoch up to which an interrupted run has verified these very files, or 0.
     fn verified(&self, folder: &Folder) -> u64 {
-        let Some((last, hash)) = self.note.get(&folder.trust().shard().to_string()) else { return 0 };
+        let Some((last, hash)) = self.note.get(&folder.trust().shard().to_string()) else {
+            return 0;
+        };
         let (listing, mut stamps) = (folder.listing(), Hasher::new());
-        for window in listing.segments(Span { first: 1, last: *last }).filter(|span| span.is_window()) {
+        for window in
+            listing.segments(Span { first: 1, last: *last }).filter(|span| span.is_window())
+        {
             stamps.update(&stamp(folder, window));
         }
         if stamps.finalize().to_string() != *hash {
             return 0;
         }
-        say(&format!("continuing an interrupted run after epoch {last} of shard {}", folder.trust().shard()));
+        say(&format!(
+            "continuing an interrupted run after epoch {last} of shard {}",
+            folder.trust().shard()
+        ));
         *last
     }
 
     fn note(&mut self, folder: &Folder, span: Span, stamps: &Hasher) {
-        let Some(path) = self.path.as_ref().filter(|_| self.problems == 0 && span.is_window()) else { return };
-        self.note.insert(folder.trust().shard().to_string(), (span.last, stamps.finalize().to_string()));
+        let Some(path) = self.path.as_ref().filter(|_| self.problems == 0 && span.is_window())
+        else {
+            return;
+        };
+        self.note
+            .insert(folder.trust().shard().to_string(), (span.last, stamps.finalize().to_string()));
         if self.noted.elapsed() >= NOTE {
             self.noted = Instant::now();
             let written = path
@@ -150,10 +191,14 @@ impl Run {
     }
 }
 
-/// Bytes that change when a segment is written or replaced. Nobody can set back the time at which an inode has changed.
+/// Bytes that change when a segment is written or replaced. Nobody can set back the time at which
+/// an inode has changed.
 fn stamp(folder: &Folder, span: Span) -> Vec<u8> {
     let file = std::fs::metadata(folder.path(&segment_name(span))).ok();
-    smt_types::codec::to_bytes(&(span, file.map(|file| (file.ino(), file.ctime(), file.ctime_nsec()))))
+    smt_types::codec::to_bytes(&(
+        span,
+        file.map(|file| (file.ino(), file.ctime(), file.ctime_nsec())),
+    ))
 }
 
 fn verify_segment(folder: &Folder, span: Span, progress: &Progress) -> Result<(), ArchiveError> {
@@ -166,5 +211,7 @@ fn verify_segment(folder: &Folder, span: Span, progress: &Progress) -> Result<()
     };
     progress.reach(span.first);
     segment.verify(folder.trust(), |decided| _ = progress.reach(decided.cut.epoch()))?;
-    folder.check_neighbours(segment.head()).map_err(ArchiveError::invalid(folder.path(&segment_name(span)).display()))
+    folder
+        .check_neighbours(segment.head())
+        .map_err(ArchiveError::invalid(folder.path(&segment_name(span)).display()))
 }

@@ -26,13 +26,15 @@ use std::time::{Duration, Instant};
 /// How long the network may take to become ready.
 const READY: Duration = Duration::from_secs(60);
 
-/// Run a whole network in one process, for development: shards, replicas, JSON-RPC endpoints and a faucet.
+/// Run a whole network in one process, for development: shards, replicas, JSON-RPC endpoints and a
+/// faucet.
 ///
 /// INSECURE: anybody can derive all keys from the seed.
 ///
-/// Settings come from defaults, the file of --config, environment variables and flags; later ones win. In the file,
-/// keys are the flags' names with underscores, and the endpoints' limits are in the table `rpc`. Environment variables
-/// are SMT_SHARDS, SMT_EPOCH_MS, SMT_RPC_BATCH_CALLS_MAX, … --print-config shows each value and its source.
+/// Settings come from defaults, the file of --config, environment variables and flags; later ones
+/// win. In the file, keys are the flags' names with underscores, and the endpoints' limits are in
+/// the table `rpc`. Environment variables are SMT_SHARDS, SMT_EPOCH_MS, SMT_RPC_BATCH_CALLS_MAX, …
+/// --print-config shows each value and its source.
 #[derive(Debug, Args)]
 pub struct DevCommand {
     /// Read settings from this TOML file.
@@ -41,29 +43,32 @@ pub struct DevCommand {
     /// Print all settings with their sources, in the format of --config, and exit.
     #[arg(long)]
     print_config: bool,
-    /// Number of shards: 1, 3, 9, 27 or 81. The last needs 7 GB of memory and idle cores [default: 3]
+    /// Number of shards: 1, 3, 9, 27 or 81. The last needs 7 GB of memory and idle cores [default:
+    /// 3]
     #[arg(long, value_name = "N")]
     shards: Option<u16>,
-    /// Replicas per shard: 3, 4, 9 or 27. Three survive one crash but no dishonest replica. Four survive one replica that
-    /// crashes or lies, nine survive two, and 27 survive eight [default: 3]
+    /// Replicas per shard: 3, 4, 9 or 27. Three survive one crash but no dishonest replica. Four
+    /// survive one replica that crashes or lies, nine survive two, and 27 survive eight [default:
+    /// 3]
     #[arg(long, value_name = "N")]
     replicas: Option<u8>,
     /// Seed that all keys are derived from. The network's number is random [default: 1]
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// Keep the network's state in this directory and continue from it at the next start. Without it, state is
-    /// temporary.
+    /// Keep the network's state in this directory and continue from it at the next start. Without
+    /// it, state is temporary.
     #[arg(long, value_name = "DIR")]
     state: Option<PathBuf>,
     /// Delete the network in --state and create a new one.
     #[arg(long)]
     fresh: bool,
-    /// Start from a copy of another network: its exports (`smt-node genesis export`), or directories with them. The copy has that network's
-    /// accounts, objects and prices, and as many shards unless --shards asks for more. Its shielded pool is a new one.
+    /// Start from a copy of another network: its exports (`smt-node genesis export`), or
+    /// directories with them. The copy has that network's accounts, objects and prices, and as many
+    /// shards unless --shards asks for more. Its shielded pool is a new one.
     #[arg(long, value_name = "PATH", num_args = 1..)]
     from: Vec<PathBuf>,
-    /// Length of an epoch, 100 to 60000 milliseconds. 0 for a second, or as long as this machine needs for so many
-    /// replicas [default: 0]
+    /// Length of an epoch, 100 to 60000 milliseconds. 0 for a second, or as long as this machine
+    /// needs for so many replicas [default: 0]
     #[arg(long, value_name = "MS")]
     epoch_ms: Option<u32>,
     /// Number of funded accounts per shard for load tests, derived from the seed [default: 0]
@@ -72,21 +77,23 @@ pub struct DevCommand {
     /// Balance of each of these accounts, in base units [default: 1000000000]
     #[arg(long, value_name = "B")]
     balance: Option<u64>,
-    /// Behave like a public network: payments cost a fee, calls cost gas, storage locks a deposit, and objects get a fifth
-    /// of the fuel and bytes per second [default: false]
+    /// Behave like a public network: payments cost a fee, calls cost gas, storage locks a deposit,
+    /// and objects get a fifth of the fuel and bytes per second [default: false]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     public_limits: Option<bool>,
     /// Run a closed network: only an object's owner sees its state, log and events [default: false]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     closed: Option<bool>,
-    /// The name and decimals with which the explorer shows money, such as GOLD:6 [default: plain base units]
+    /// The name and decimals with which the explorer shows money, such as GOLD:6 [default: plain
+    /// base units]
     #[arg(long, value_name = "NAME:DECIMALS")]
     currency: Option<smt_types::Currency>,
-    /// Address that the endpoints listen on; 0.0.0.0 for all, as in a container. Anybody who can reach it controls the
-    /// network, so expose it only to machines you trust [default: 127.0.0.1]
+    /// Address that the endpoints listen on; 0.0.0.0 for all, as in a container. Anybody who can
+    /// reach it controls the network, so expose it only to machines you trust [default: 127.0.0.1]
     #[arg(long, value_name = "ADDRESS")]
     host: Option<IpAddr>,
-    /// Port of the first JSON-RPC endpoint; each replica has one. 0 lets the system choose [default: 9100]
+    /// Port of the first JSON-RPC endpoint; each replica has one. 0 lets the system choose
+    /// [default: 9100]
     #[arg(long, value_name = "PORT")]
     rpc_port: Option<u16>,
     /// Fail when a port is in use, instead of taking the next free one [default: false]
@@ -105,17 +112,20 @@ pub struct DevCommand {
     /// Stop accepting payments when less than N MiB of disk space is free [default: 1024]
     #[arg(long, value_name = "N")]
     disk_reserve_mib: Option<u32>,
-    /// Prove the network's state in a second process, which has the lowest priority and needs some gigabytes of memory [default: true]
+    /// Prove the network's state in a second process, which has the lowest priority and needs some
+    /// gigabytes of memory [default: true]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     prove: Option<bool>,
-    /// Directory for the prover's keys. Compiled circuits in it are used instead of the installed ones. If one is missing from both,
-    /// proofs begin when it appears here [default: $XDG_CACHE_HOME/smt-node]
+    /// Directory for the prover's keys. Compiled circuits in it are used instead of the installed
+    /// ones. If one is missing from both, proofs begin when it appears here [default:
+    /// $XDG_CACHE_HOME/smt-node]
     #[arg(long, value_name = "DIR")]
     circuits: Option<PathBuf>,
     /// Print nothing but one JSON line on standard output, when the network is ready for payments.
     #[arg(long)]
     json: bool,
-    /// Stop when standard input is closed, so that the network ends with the process that has started it.
+    /// Stop when standard input is closed, so that the network ends with the process that has
+    /// started it.
     #[arg(long, hide = true)]
     child: bool,
 }
@@ -142,7 +152,11 @@ impl DevCommand {
             ("--rpc-port", "rpc_port", self.rpc_port.map(Value::from)),
             ("--exact-ports", "exact_ports", self.exact_ports.map(Value::from)),
             ("--retain-epochs", "retain_epochs", self.retain_epochs.map(Value::from)),
-            ("--archive", "archive", self.archive.as_ref().map(|dir| Value::from(dir.to_string_lossy().into_owned()))),
+            (
+                "--archive",
+                "archive",
+                self.archive.as_ref().map(|dir| Value::from(dir.to_string_lossy().into_owned())),
+            ),
             ("--retain-bytes", "retain_bytes", self.retain_bytes.map(Value::from)),
             ("--disk-reserve-mib", "disk_reserve_mib", self.disk_reserve_mib.map(Value::from)),
             ("--prove", "prove", self.prove.map(Value::from)),
@@ -173,7 +187,11 @@ impl DevCommand {
         ended
     }
 
-    async fn serve(self, layered: &Layered<DevSettings>, started: Instant) -> anyhow::Result<ExitCode> {
+    async fn serve(
+        self,
+        layered: &Layered<DevSettings>,
+        started: Instant,
+    ) -> anyhow::Result<ExitCode> {
         let settings = layered.settings();
         let DevSettings {
             shards,
@@ -190,8 +208,8 @@ impl DevCommand {
         } = *settings;
         let epoch_ms = settings.epoch_ms();
         let balance = if accounts > 0 { settings.balance } else { 0 };
-        let nonce =
-            getrandom::u32().map_err(|error| anyhow::anyhow!("cannot get random bytes from the system: {error}"))?;
+        let nonce = getrandom::u32()
+            .map_err(|error| anyhow::anyhow!("cannot get random bytes from the system: {error}"))?;
         let shape = Shape {
             shards,
             replicas,
@@ -206,20 +224,34 @@ impl DevCommand {
         };
         let original = origin::last_cut(&self.from)?;
         let asked_shards = Some(shards).filter(|_| layered.origin("shards") != "default");
-        let shape =
-            original.as_ref().map_or(shape, |cut| origin::shape_of_copy(shape, asked_shards, cut.old_genesis()));
+        let shape = original
+            .as_ref()
+            .map_or(shape, |cut| origin::shape_of_copy(shape, asked_shards, cut.old_genesis()));
         DevSettings { shards: shape.shards, ..settings.clone() }
             .check()
             .map_err(|broken| anyhow::anyhow!(broken.rule))?;
         process::raise_open_files();
-        let state = StateDir::prepare(settings.state.as_deref(), &shape, settings.epoch_ms == 0, self.fresh)?;
+        let state = StateDir::prepare(
+            settings.state.as_deref(),
+            &shape,
+            settings.epoch_ms == 0,
+            self.fresh,
+        )?;
         let genesis = origin::prepare(&state, original.as_ref())?;
         drop(original);
         let DevSettings { retain_epochs, retain_bytes, disk_reserve_mib, .. } = *settings;
         let retention = Retention { epochs: retain_epochs, bytes: retain_bytes };
         let rpc = settings.rpc.clone();
         let archive = settings.archive.clone();
-        let options = DevOptions { host, rpc_port, next_port: !exact_ports, rpc, retention, archive, disk_reserve_mib };
+        let options = DevOptions {
+            host,
+            rpc_port,
+            next_port: !exact_ports,
+            rpc,
+            retention,
+            archive,
+            disk_reserve_mib,
+        };
         let mut interrupts = Interrupts::new()?;
         if self.child {
             std::thread::spawn(stop_with_parent);
@@ -238,7 +270,11 @@ impl DevCommand {
             process::end(network.stop(), &mut interrupts).await;
             return Ok(ended?);
         }
-        let endpoint = network.endpoints().first().map(|(_, addr)| url(*addr)).context("no replica has started")?;
+        let endpoint = network
+            .endpoints()
+            .first()
+            .map(|(_, addr)| url(*addr))
+            .context("no replica has started")?;
         let mut proofs = Proofs::start(&network, settings, &endpoint);
         for note in notes(&network, settings) {
             // Printed too when standard output is read by a program.
@@ -305,26 +341,32 @@ fn notes(network: &DevNetwork, settings: &DevSettings) -> Vec<String> {
     let is_moved = wanted != 0 && first.port() != wanted;
     let moved = is_moved.then(|| {
         format!(
-            "note: port {wanted} is in use, perhaps by another network. This network starts at port {}. Use --rpc {} with other commands",
+            "note: port {wanted} is in use, perhaps by another network. This network starts at \
+             port {}. Use --rpc {} with other commands",
             first.port(),
             url(*first)
         )
     });
     let open = (!settings.host.is_loopback()).then(|| {
         format!(
-            "warning: anybody who can reach {} controls this network: its keys are public, the faucet pays everybody, and nothing is encrypted. \
-             Clients that come by a host name need it in SMT_RPC_ALLOWED_HOSTS",
+            "warning: anybody who can reach {} controls this network: its keys are public, the \
+             faucet pays everybody, and nothing is encrypted. Clients that come by a host name \
+             need it in SMT_RPC_ALLOWED_HOSTS",
             settings.host
         )
     });
     let epoch_ms = network.shape().epoch_ms;
     let is_slow = settings.epoch_ms == 0 && epoch_ms > 1000;
     let slow = is_slow.then(|| {
-        format!("note: epochs of {epoch_ms} ms, so that this machine keeps up with so many replicas. --epoch-ms changes that")
+        format!(
+            "note: epochs of {epoch_ms} ms, so that this machine keeps up with so many replicas. \
+             --epoch-ms changes that"
+        )
     });
     let unoptimised = (env!("BUILD_PROFILE") != "release").then(|| {
-        "note: this is a development build, which is several times slower than a release. To measure or to put load on it, use \
-         `./scripts/run --release` or `cargo run --release -- dev`"
+        "note: this is a development build, which is several times slower than a release. To \
+         measure or to put load on it, use `./scripts/run --release` or `cargo run --release -- \
+         dev`"
             .to_owned()
     });
     moved.into_iter().chain(open).chain(slow).chain(unoptimised).collect()
@@ -365,7 +407,8 @@ fn print_human(network: &DevNetwork, started: Instant, proofs: &Proofs) -> anyho
     let mut text = String::new();
     let resumed = if network.state().is_resumed() { "resumed" } else { "new" };
     text.push_str(&format!(
-        "\nsmt-node dev: {} ({resumed})\ngenesis  {}\nnetwork  {}\nstate    {}\nproofs   {proofs}\n\n",
+        "\nsmt-node dev: {} ({resumed})\ngenesis  {}\nnetwork  {}\nstate    {}\nproofs   \
+         {proofs}\n\n",
         network.shape(),
         network.genesis_hash(),
         network.genesis().network,
@@ -380,10 +423,16 @@ fn print_human(network: &DevNetwork, started: Instant, proofs: &Proofs) -> anyho
     }
     text.push_str("endpoints (each takes payments and queries for every shard)\n");
     for (node, addr) in network.endpoints() {
-        text.push_str(&format!("  shard {:<6} replica {}  {}\n", node.shard.to_string(), node.replica, url(addr)));
+        text.push_str(&format!(
+            "  shard {:<6} replica {}  {}\n",
+            node.shard.to_string(),
+            node.replica,
+            url(addr)
+        ));
     }
     text.push_str(&format!(
-        "\nfunded keys, {ACCOUNT_AMOUNT} base units each at genesis (development only: anyone can make them)\n"
+        "\nfunded keys, {ACCOUNT_AMOUNT} base units each at genesis (development only: anyone can \
+         make them)\n"
     ));
     for (number, account) in network.shape().accounts().iter().enumerate() {
         text.push_str(&format!(
@@ -393,6 +442,9 @@ fn print_human(network: &DevNetwork, started: Instant, proofs: &Proofs) -> anyho
             hex::encode(account.seed),
         ));
     }
-    text.push_str(&format!("\ntakes payments, {} ms after start. Ctrl-C stops.\n", started.elapsed().as_millis()));
+    text.push_str(&format!(
+        "\ntakes payments, {} ms after start. Ctrl-C stops.\n",
+        started.elapsed().as_millis()
+    ));
     print(&text).context("writing to standard output")
 }

@@ -151,7 +151,9 @@ impl DevNetwork {
         let shape = *state.shape();
         let dir = state.path().to_owned();
         let reserve_mib = options.disk_reserve_mib;
-        if let Some(free_mib) = free_bytes(&dir).map(|free| free >> 20).filter(|free| *free < reserve_mib.into()) {
+        if let Some(free_mib) =
+            free_bytes(&dir).map(|free| free >> 20).filter(|free| *free < reserve_mib.into())
+        {
             return Err(DevError::NoRoom { dir, free_mib, reserve_mib });
         }
         let genesis = Arc::new(genesis);
@@ -160,7 +162,10 @@ impl DevNetwork {
         let mut peers = BTreeMap::new();
         for node in shape.nodes() {
             let secrets = ReplicaSecrets::development(shape.seed, node);
-            peers.insert(node, secrets.peer_id().map_err(|source| DevError::Identity(node, source))?);
+            peers.insert(
+                node,
+                secrets.peer_id().map_err(|source| DevError::Identity(node, source))?,
+            );
         }
         let peer_book = Arc::new(PeerBook::new(peers));
         // Replicas in one process get each other's addresses directly.
@@ -191,7 +196,8 @@ impl DevNetwork {
         };
         // Bind the ports first, so that a busy port is reported before a store is created.
         let listeners = dev.bind_all(options.host, options.rpc_port, options.next_port)?;
-        // One permission covers all replicas, and outlasts a crash while their stores are created. A store that is missing later was lost.
+        // One permission covers all replicas, and outlasts a crash while their stores are created.
+        // A store that is missing later was lost.
         let unwritable = |source| DevError::FirstStart(dir.clone(), source);
         if !shape.nodes().into_iter().any(|node| Store::exists(&dev.state.replica(node))) {
             first_start::permit(&dir).map_err(unwritable)?;
@@ -214,7 +220,9 @@ impl DevNetwork {
                 let address = SocketAddr::new(host, port);
                 match server::bind(address) {
                     Ok(listener) => break listener,
-                    Err(BindError::PortInUse { .. }) if next && first != 0 && tried < PORTS_TRIED => {
+                    Err(BindError::PortInUse { .. })
+                        if next && first != 0 && tried < PORTS_TRIED =>
+                    {
                         tried = tried.saturating_add(1);
                         port = port.saturating_add(1);
                     }
@@ -233,10 +241,17 @@ impl DevNetwork {
         let mut params = params(self.shape.epoch_ms);
         // All shards cut at the same moment, on the same few cores.
         params.view_timeout_us = params.view_timeout_us.max(params.epoch_us / 2);
-        let (named, keeps_all) =
-            (self.archive.clone().filter(|_| node.replica.0 == 0), self.retention == Retention::default());
+        let (named, keeps_all) = (
+            self.archive.clone().filter(|_| node.replica.0 == 0),
+            self.retention == Retention::default(),
+        );
         StartReplica {
-            archive: ArchiveSettings::choose(named, &self.state.replica(node), keeps_all, Vec::new()),
+            archive: ArchiveSettings::choose(
+                named,
+                &self.state.replica(node),
+                keeps_all,
+                Vec::new(),
+            ),
             node,
             secrets: ReplicaSecrets::development(self.shape.seed, node),
             next_secrets: None,
@@ -259,7 +274,8 @@ impl DevNetwork {
         }
     }
 
-    /// Opens all stores in parallel: creating one takes a dozen syncs, which wait for the disk and not for the CPU.
+    /// Opens all stores in parallel: creating one takes a dozen syncs, which wait for the disk and
+    /// not for the CPU.
     fn open_all(&self) -> Result<Vec<(NodeId, Opened)>, DevError> {
         let nodes = self.shape.nodes();
         std::thread::scope(|scope| {
@@ -273,7 +289,11 @@ impl DevNetwork {
             let joined = threads.into_iter().map(|(node, thread)| match thread.join() {
                 Ok(Ok(opened)) => Ok((node, opened)),
                 Ok(Err(source)) if self.state.is_resumed() && nodes.len() > 1 => {
-                    Err(DevError::Damaged { node, dir: self.state.replica(node), source: Box::new(source) })
+                    Err(DevError::Damaged {
+                        node,
+                        dir: self.state.replica(node),
+                        source: Box::new(source),
+                    })
                 }
                 Ok(Err(source)) => Err(source.into()),
                 Err(_) => Err(DevError::Panicked),
@@ -282,24 +302,44 @@ impl DevNetwork {
         })
     }
 
-    async fn launch(&mut self, node: NodeId, opened: Opened, listener: Listener) -> Result<(), DevError> {
-        let faucet = Faucet::Paying(Box::new(Purse::development(self.shape.faucet(node).key, self.genesis())));
-        let (front, secrets) = (Front { listener, config: self.rpc.clone(), faucet }, opened.secrets().clone());
+    async fn launch(
+        &mut self,
+        node: NodeId,
+        opened: Opened,
+        listener: Listener,
+    ) -> Result<(), DevError> {
+        let faucet = Faucet::Paying(Box::new(Purse::development(
+            self.shape.faucet(node).key,
+            self.genesis(),
+        )));
+        let (front, secrets) =
+            (Front { listener, config: self.rpc.clone(), faucet }, opened.secrets().clone());
         let member = Member::start(opened, self.view.clone(), front, self.retention).await?;
         let listen = member.replica().swarm().listen_addr().clone();
         // For followers that join.
         if let Some(addr) = smt_base::host::socket_addr(&listen.to_string()) {
             let peer = member.replica().swarm().local_peer();
-            self.view.records.announce(node, peer, &[addr], self.view.clock.now() / 1_000, &secrets);
+            self.view.records.announce(
+                node,
+                peer,
+                &[addr],
+                self.view.clock.now() / 1_000,
+                &secrets,
+            );
         }
         self.members.insert(node, DevReplica { listen, rpc: member.rpc(), running: Some(member) });
         Ok(())
     }
 
     fn connect(&self, node: NodeId) {
-        let Some(running) = self.members.get(&node).and_then(|member| member.running.as_ref()) else { return };
+        let Some(running) = self.members.get(&node).and_then(|member| member.running.as_ref())
+        else {
+            return;
+        };
         for other in self.view.network.partners(node) {
-            let (Some(peer), Some(member)) = (self.view.peer_book.peer(other), self.members.get(&other)) else {
+            let (Some(peer), Some(member)) =
+                (self.view.peer_book.peer(other), self.members.get(&other))
+            else {
                 continue;
             };
             running.replica().swarm().add_peer(PeerAddr { peer, addr: member.listen.clone() });
@@ -312,12 +352,14 @@ impl DevNetwork {
         }
     }
 
-    /// Waits until each running replica that may vote does so and is connected to its running committee and its gossip
-    /// partners. Replicas that have stopped voting for good only follow; their shard works while a quorum of the others
-    /// votes. Then waits for the cuts after which replicas answer reads.
+    /// Waits until each running replica that may vote does so and is connected to its running
+    /// committee and its gossip partners. Replicas that have stopped voting for good only follow;
+    /// their shard works while a quorum of the others votes. Then waits for the cuts after which
+    /// replicas answer reads.
     ///
     /// # Errors
-    /// [`DevError::NotReady`] after `patience`, or [`DevError::NoQuorum`] at once if too few replicas of a shard may vote.
+    /// [`DevError::NotReady`] after `patience`, or [`DevError::NoQuorum`] at once if too few
+    /// replicas of a shard may vote.
     pub async fn wait_ready(&self, patience: Duration) -> Result<(), DevError> {
         let deadline = after(patience);
         loop {
@@ -332,15 +374,26 @@ impl DevNetwork {
                     return Some(format!("replica {node}: {reason}"));
                 }
                 let connected = running.replica().swarm().connected().len();
-                let wanted = self.view.network.partners(*node).iter().filter(|other| self.is_running(**other)).count();
+                let wanted = self
+                    .view
+                    .network
+                    .partners(*node)
+                    .iter()
+                    .filter(|other| self.is_running(**other))
+                    .count();
                 let ready = (status.voting || status.not_voting.is_some()) && connected >= wanted;
                 (!ready).then(|| {
-                    format!("replica {node} has {connected} of {wanted} connections, votes: {}", status.voting)
+                    format!(
+                        "replica {node} has {connected} of {wanted} connections, votes: {}",
+                        status.voting
+                    )
                 })
             });
             match waiting {
                 None => break,
-                Some(reason) if Instant::now() >= deadline => return Err(DevError::NotReady(patience, reason)),
+                Some(reason) if Instant::now() >= deadline => {
+                    return Err(DevError::NotReady(patience, reason));
+                }
                 Some(_) => tokio::time::sleep(Duration::from_millis(10)).await,
             }
         }
@@ -348,10 +401,12 @@ impl DevNetwork {
         Ok(())
     }
 
-    /// Waits until no replica is behind, but only as long as a working shard needs for a cut. One that has forked, or a machine that cannot
-    /// keep up with so many replicas, is no reason to end the network: its nodes tell clients that they are behind.
+    /// Waits until no replica is behind, but only as long as a working shard needs for a cut. One
+    /// that has forked, or a machine that cannot keep up with so many replicas, is no reason to end
+    /// the network: its nodes tell clients that they are behind.
     async fn wait_for_cuts(&self) {
-        let two_epochs = Duration::from_millis(u64::from(self.view.genesis.epoch_ms).saturating_mul(2));
+        let two_epochs =
+            Duration::from_millis(u64::from(self.view.genesis.epoch_ms).saturating_mul(2));
         let deadline = after(two_epochs.max(Duration::from_secs(CUT_AGE_SECONDS)));
         let running = || self.members.values().filter_map(|member| member.running.as_ref());
         while running().any(Member::is_behind) && Instant::now() < deadline {
@@ -359,7 +414,8 @@ impl DevNetwork {
         }
     }
 
-    /// The reason if a shard can never reach a quorum again, because too many replicas have stopped voting for good.
+    /// The reason if a shard can never reach a quorum again, because too many replicas have stopped
+    /// voting for good.
     fn hopeless(&self) -> Option<String> {
         self.view.network.committees.iter().find_map(|committee| {
             let own = self.members.iter().filter(|(node, _)| node.shard == committee.shard());
@@ -370,7 +426,8 @@ impl DevNetwork {
                 })
                 .collect();
             let is_hopeless = committee.size().saturating_sub(retired.len()) < committee.quorum();
-            is_hopeless.then(|| format!("{}. Create a new network with --fresh", retired.join("; ")))
+            is_hopeless
+                .then(|| format!("{}. Create a new network with --fresh", retired.join("; ")))
         })
     }
 
@@ -380,7 +437,10 @@ impl DevNetwork {
 
     /// Stops one replica with its network and endpoint. The others continue.
     pub async fn stop_replica(&mut self, node: NodeId) {
-        let Some(running) = self.members.get_mut(&node).and_then(|member| member.running.take()) else { return };
+        let Some(running) = self.members.get_mut(&node).and_then(|member| member.running.take())
+        else {
+            return;
+        };
         running.stop().await;
     }
 
@@ -389,9 +449,12 @@ impl DevNetwork {
     /// # Errors
     /// [`DevError`].
     pub async fn start_replica(&mut self, node: NodeId) -> Result<(), DevError> {
-        let Some(member) = self.members.get(&node).filter(|member| member.running.is_none()) else { return Ok(()) };
+        let Some(member) = self.members.get(&node).filter(|member| member.running.is_none()) else {
+            return Ok(());
+        };
         let (listen, rpc) = (member.listen.clone(), member.rpc);
-        let opened = tokio::task::block_in_place(|| start::open(self.plan(node, listen), &self.context))?;
+        let opened =
+            tokio::task::block_in_place(|| start::open(self.plan(node, listen), &self.context))?;
         let listener = server::bind(rpc)?;
         self.launch(node, opened, listener).await?;
         self.connect(node);
@@ -403,7 +466,8 @@ impl DevNetwork {
         self.stop_replicas().await;
     }
 
-    /// Restarts all replicas from their stores if the system clock was set back, because a running replica's time cannot go back.
+    /// Restarts all replicas from their stores if the system clock was set back, because a running
+    /// replica's time cannot go back.
     pub(super) async fn follow_clock(&mut self) -> Result<(), DevError> {
         if clock::is_far_ahead() {
             self.stop_replicas().await;
@@ -416,7 +480,8 @@ impl DevNetwork {
     }
 
     async fn stop_replicas(&mut self) {
-        let running: Vec<Member> = self.members.values_mut().filter_map(|member| member.running.take()).collect();
+        let running: Vec<Member> =
+            self.members.values_mut().filter_map(|member| member.running.take()).collect();
         futures::future::join_all(running.into_iter().map(Member::stop)).await;
     }
 
@@ -472,12 +537,13 @@ impl DevNetwork {
 }
 
 fn funded_accounts(shape: &Shape) -> Vec<DevelopmentAccount> {
-    let accounts = shape.accounts().into_iter().enumerate().map(|(number, account)| DevelopmentAccount {
-        name: format!("dev{number}"),
-        address: smt_api::convert::address_text(&account.key.public().address(), Hrp::Dev),
-        shard: account.shard.into(),
-        secret: Hex32(account.seed),
-    });
+    let accounts =
+        shape.accounts().into_iter().enumerate().map(|(number, account)| DevelopmentAccount {
+            name: format!("dev{number}"),
+            address: smt_api::convert::address_text(&account.key.public().address(), Hrp::Dev),
+            shard: account.shard.into(),
+            secret: Hex32(account.seed),
+        });
     accounts.collect()
 }
 
@@ -490,5 +556,6 @@ fn after(wait: Duration) -> Instant {
 
 fn any_port() -> Multiaddr {
     static ANY: OnceLock<Multiaddr> = OnceLock::new();
-    ANY.get_or_init(|| "/ip4/127.0.0.1/tcp/0".parse().unwrap_or_else(|_| Multiaddr::empty())).clone()
+    ANY.get_or_init(|| "/ip4/127.0.0.1/tcp/0".parse().unwrap_or_else(|_| Multiaddr::empty()))
+        .clone()
 }

@@ -1,4 +1,5 @@
-//! The genesis of a development network: that of its shape, or one that continues a copy of another network.
+//! The genesis of a development network: that of its shape, or one that continues a copy of another
+//! network.
 
 use super::state::StateDir;
 use crate::run::replica_files::read_genesis;
@@ -12,7 +13,8 @@ use smt_restart::{Choices, LastCut, Report};
 use smt_types::{Canonical as _, Genesis};
 use std::path::PathBuf;
 
-/// Executes the last cut of the network whose exports are in `paths`. Returns `None` if there are no paths.
+/// Executes the last cut of the network whose exports are in `paths`. Returns `None` if there are
+/// no paths.
 pub(super) fn last_cut(paths: &[PathBuf]) -> anyhow::Result<Option<LastCut>> {
     if paths.is_empty() {
         return Ok(None);
@@ -22,7 +24,8 @@ pub(super) fn last_cut(paths: &[PathBuf]) -> anyhow::Result<Option<LastCut>> {
     Ok(Some(cut))
 }
 
-/// The shape of a copy. It has prices if the original has, and at least as many shards. `shards` is the number that the user has asked for.
+/// The shape of a copy. It has prices if the original has, and at least as many shards. `shards` is
+/// the number that the user has asked for.
 pub(super) fn shape_of_copy(shape: Shape, shards: Option<u16>, original: &Genesis) -> Shape {
     Shape {
         shards: shards.unwrap_or(u16::try_from(original.committees.len()).unwrap_or(u16::MAX)),
@@ -32,13 +35,16 @@ pub(super) fn shape_of_copy(shape: Shape, shards: Option<u16>, original: &Genesi
     }
 }
 
-/// Returns the genesis of the network in `state`. For a new network, it first writes that genesis and its start states.
+/// Returns the genesis of the network in `state`. For a new network, it first writes that genesis
+/// and its start states.
 pub(super) fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::Result<Genesis> {
     let dir = state.genesis_dir();
     if dir.join(GENESIS_FILE).exists() {
         let kept = read_genesis(&dir.join(GENESIS_FILE))?;
         let is_copy_of = |cut: &LastCut| {
-            kept.predecessor.as_ref().is_some_and(|old| old.report == Report::digest(cut.report.to_json().as_bytes()))
+            kept.predecessor
+                .as_ref()
+                .is_some_and(|old| old.report == Report::digest(cut.report.to_json().as_bytes()))
         };
         let path = state.path().display();
         ensure!(
@@ -50,13 +56,17 @@ pub(super) fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::R
     let (mut genesis, mut files) = (state.shape().genesis(), Vec::new());
     if let Some(cut) = original {
         let starts;
-        (genesis, starts) = cut.continue_in(Genesis { limits: cut.old_genesis().limits, ..genesis })?;
+        (genesis, starts) =
+            cut.continue_in(Genesis { limits: cut.old_genesis().limits, ..genesis })?;
         files = output_files(&genesis, &starts, cut);
     }
     // The genesis comes last, because it marks the directory as complete.
     for (name, bytes) in files.into_iter().chain([(GENESIS_FILE.into(), genesis.to_bytes())]) {
         let path = dir.join(name);
-        let written = path.parent().map_or(Ok(()), durable::make_dir).and_then(|()| durable::replace(&path, &bytes));
+        let written = path
+            .parent()
+            .map_or(Ok(()), durable::make_dir)
+            .and_then(|()| durable::replace(&path, &bytes));
         written.with_context(|| format!("writing {}", path.display()))?;
     }
     Ok(genesis)

@@ -1,7 +1,8 @@
-//! Decides whether a development network is proven, and starts its prover as soon as the circuits are there.
+//! Decides whether a development network is proven, and starts its prover as soon as the circuits
+//! are there.
 //!
-//! Compiling a circuit takes minutes, and payments do not need it. So if the directory of `--circuits` still lacks one, the network starts
-//! anyway and the prover joins it later.
+//! Compiling a circuit takes minutes, and payments do not need it. So if the directory of
+//! `--circuits` still lacks one, the network starts anyway and the prover joins it later.
 
 use super::network::DevNetwork;
 use super::settings::DevSettings;
@@ -22,7 +23,8 @@ pub(super) enum Proofs {
 }
 
 impl Proofs {
-    /// Starts a prover for the endpoint at `url` if that is wanted and possible now, and tells the network's clients.
+    /// Starts a prover for the endpoint at `url` if that is wanted and possible now, and tells the
+    /// network's clients.
     pub(super) fn start(network: &DevNetwork, settings: &DevSettings, url: &str) -> Proofs {
         let provable = if settings.prove {
             child::provable(network.genesis(), settings.circuits.as_deref())
@@ -32,7 +34,10 @@ impl Proofs {
         match provable {
             Ok(circuit) => {
                 network.announce_prover(Ok(()));
-                Proofs::On { circuit, prover: child::spawn(settings.circuits.clone(), url.to_owned()) }
+                Proofs::On {
+                    circuit,
+                    prover: child::spawn(settings.circuits.clone(), url.to_owned()),
+                }
             }
             Err(why) => Proofs::waiting(network, settings).unwrap_or_else(|| {
                 network.announce_prover(Err(why.clone()));
@@ -41,15 +46,17 @@ impl Proofs {
         }
     }
 
-    /// Decides whether to wait for circuits that are still missing. Returns `None` if waiting cannot help, because proofs are turned off,
-    /// `--circuits` names no folder, or the network has no verifying key.
+    /// Decides whether to wait for circuits that are still missing. Returns `None` if waiting
+    /// cannot help, because proofs are turned off, `--circuits` names no folder, or the network has
+    /// no verifying key.
     fn waiting(network: &DevNetwork, settings: &DevSettings) -> Option<Proofs> {
         let folder = settings.circuits.clone().filter(|_| settings.prove)?;
         let names = child::needed_circuits(network.genesis());
         (!names.is_empty()).then_some(Proofs::Waiting { names, folder })
     }
 
-    /// Whether the circuits that were missing are there now, so that [`Proofs::start`] should be called again.
+    /// Whether the circuits that were missing are there now, so that [`Proofs::start`] should be
+    /// called again.
     pub(super) fn can_start(&self) -> bool {
         let Proofs::Waiting { names, folder } = self else { return false };
         names.iter().all(|name| find_circuit(Some(folder), name).is_ok())
@@ -69,9 +76,16 @@ impl fmt::Display for Proofs {
         match self {
             Proofs::Off(why) => write!(out, "none: {why}"),
             Proofs::Waiting { names, folder } => {
-                write!(out, "begin when {} has been compiled into {}", names.join(" with "), folder.display())
+                write!(
+                    out,
+                    "begin when {} has been compiled into {}",
+                    names.join(" with "),
+                    folder.display()
+                )
             }
-            Proofs::On { circuit, .. } => write!(out, "made beside this process ({circuit}, INSECURE development key)"),
+            Proofs::On { circuit, .. } => {
+                write!(out, "made beside this process ({circuit}, INSECURE development key)")
+            }
         }
     }
 }

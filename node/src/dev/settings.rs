@@ -23,7 +23,8 @@ pub struct DevSettings {
     pub seed: u64,
     /// The state directory, relative to the working directory; temporary if unset.
     pub state: Option<PathBuf>,
-    /// Length of an epoch, milliseconds. 0 for a second, or as long as this machine needs for so many replicas.
+    /// Length of an epoch, milliseconds. 0 for a second, or as long as this machine needs for so
+    /// many replicas.
     pub epoch_ms: u32,
     /// Number of load accounts per shard.
     pub accounts: u32,
@@ -51,7 +52,8 @@ pub struct DevSettings {
     pub disk_reserve_mib: u32,
     /// Whether a second process proves the network's state.
     pub prove: bool,
-    /// Directory for the prover's keys, instead of the user's cache. Compiled circuits in it are used instead of the installed ones.
+    /// Directory for the prover's keys, instead of the user's cache. Compiled circuits in it are
+    /// used instead of the installed ones.
     pub circuits: Option<PathBuf>,
     /// The log filter, such as `info` or `smt_node=debug,info`.
     pub log: String,
@@ -90,18 +92,24 @@ impl Default for DevSettings {
 /// CPU time of a replica and epoch without payments, with room for payments, milliseconds.
 const EPOCH_CPU_MS: u32 = 100;
 
-/// The same above 81 replicas, with room for making thousands of connections. A process that falls behind by whole epochs does not recover.
+/// The same above 81 replicas, with room for making thousands of connections. A process that falls
+/// behind by whole epochs does not recover.
 const CROWDED_EPOCH_CPU_MS: u32 = 500;
 
 impl DevSettings {
     /// Length of an epoch, milliseconds.
     #[must_use]
     pub fn epoch_ms(&self) -> u32 {
-        let cores = std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(1));
+        let cores = std::thread::available_parallelism()
+            .map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(1));
         let count = u32::from(self.shards).saturating_mul(self.replicas.into());
         let each_ms = if count > 81 { CROWDED_EPOCH_CPU_MS } else { EPOCH_CPU_MS };
         let needed = count.saturating_mul(each_ms).checked_div(cores).unwrap_or(0);
-        if self.epoch_ms == 0 { (needed / 1000).clamp(1, 60).saturating_mul(1000) } else { self.epoch_ms }
+        if self.epoch_ms == 0 {
+            (needed / 1000).clamp(1, 60).saturating_mul(1000)
+        } else {
+            self.epoch_ms
+        }
     }
 }
 
@@ -113,16 +121,24 @@ impl Settings for DevSettings {
         check_size(self.shards, self.replicas, self.epoch_ms())?;
         let count = u32::from(self.shards).saturating_mul(self.replicas.into());
         if count > IN_PROCESS_MAX {
-            let rule =
-                format!("{} shards of them are {count}, but one process runs at most {IN_PROCESS_MAX}", self.shards);
+            let rule = format!(
+                "{} shards of them are {count}, but one process runs at most {IN_PROCESS_MAX}",
+                self.shards
+            );
             let rule = rule + "; `smt-node genesis` makes larger networks";
             return Err(Broken::new("replicas", self.replicas, rule));
         }
         check_retained(self.retain_epochs)?;
         // Leave space for the faucets' and the printed accounts.
-        let in_all = u64::from(self.accounts).saturating_add(100).saturating_mul(u64::from(self.shards));
-        if self.accounts > LOAD_ACCOUNTS_MAX || in_all > u64::try_from(MAX_GENESIS_ACCOUNTS).unwrap_or(u64::MAX) {
-            let rule = format!("must be at most {LOAD_ACCOUNTS_MAX} per shard and about {MAX_GENESIS_ACCOUNTS} in all");
+        let in_all =
+            u64::from(self.accounts).saturating_add(100).saturating_mul(u64::from(self.shards));
+        if self.accounts > LOAD_ACCOUNTS_MAX
+            || in_all > u64::try_from(MAX_GENESIS_ACCOUNTS).unwrap_or(u64::MAX)
+        {
+            let rule = format!(
+                "must be at most {LOAD_ACCOUNTS_MAX} per shard and about {MAX_GENESIS_ACCOUNTS} \
+                 in all"
+            );
             return Err(Broken::new("accounts", self.accounts, rule));
         }
         Ok(())

@@ -87,13 +87,19 @@ pub struct StateDir {
 }
 
 impl StateDir {
-    /// Prepares `dir` for `shape`: creates it, or checks that it has this shape. With `fresh`, deletes an old network
-    /// first. With `any_epoch`, an existing network may have epochs of another length. Without `dir`, creates a temporary
-    /// directory and deletes those of networks that were killed.
+    /// Prepares `dir` for `shape`: creates it, or checks that it has this shape. With `fresh`,
+    /// deletes an old network first. With `any_epoch`, an existing network may have epochs of
+    /// another length. Without `dir`, creates a temporary directory and deletes those of networks
+    /// that were killed.
     ///
     /// # Errors
     /// [`StateError`]. Nothing has changed then, unless a file operation failed.
-    pub fn prepare(dir: Option<&Path>, shape: &Shape, any_epoch: bool, fresh: bool) -> Result<StateDir, StateError> {
+    pub fn prepare(
+        dir: Option<&Path>,
+        shape: &Shape,
+        any_epoch: bool,
+        fresh: bool,
+    ) -> Result<StateDir, StateError> {
         let shape = *shape;
         let Some(dir) = dir else {
             sweep(&std::env::temp_dir());
@@ -115,10 +121,20 @@ impl StateDir {
                 if kept != (Shape { nonce: kept.nonce, epoch_ms, ..shape }) {
                     return Err(StateError::OtherShape { dir, kept, asked: shape });
                 }
-                return Ok(StateDir { dir, shape: kept, temporary: false, resumed: true, _lock: lock });
+                return Ok(StateDir {
+                    dir,
+                    shape: kept,
+                    temporary: false,
+                    resumed: true,
+                    _lock: lock,
+                });
             }
             let (from, to) = (dir.join(SHAPE_FILE), dir.join(DELETED_FILE));
-            fs::rename(&from, to).map_err(|source| StateError::Io { operation: "renaming", path: from, source })?;
+            fs::rename(&from, to).map_err(|source| StateError::Io {
+                operation: "renaming",
+                path: from,
+                source,
+            })?;
         }
         // Also continues an interrupted deletion.
         if let Some(deleted) = read_shape(&dir, DELETED_FILE)? {
@@ -126,7 +142,11 @@ impl StateDir {
                 remove(&dir.join(name))?;
             }
             let file = dir.join(DELETED_FILE);
-            fs::remove_file(&file).map_err(|source| StateError::Io { operation: "deleting", path: file, source })?;
+            fs::remove_file(&file).map_err(|source| StateError::Io {
+                operation: "deleting",
+                path: file,
+                source,
+            })?;
         }
         write_shape(&dir, &shape)?;
         Ok(StateDir { dir, shape, temporary: false, resumed: false, _lock: lock })
@@ -150,7 +170,8 @@ impl StateDir {
         self.resumed
     }
 
-    /// The directory with the genesis file, and with the start states if the network continues another one.
+    /// The directory with the genesis file, and with the start states if the network continues
+    /// another one.
     #[must_use]
     pub fn genesis_dir(&self) -> PathBuf {
         self.dir.join(GENESIS_DIR)
@@ -173,13 +194,14 @@ impl Drop for StateDir {
     }
 }
 
-/// Deletes unlocked temporary directories in `parent`, which killed networks left. Directories with foreign files stay.
+/// Deletes unlocked temporary directories in `parent`, which killed networks left. Directories with
+/// foreign files stay.
 fn sweep(parent: &Path) {
     let Ok(entries) = fs::read_dir(parent) else { return };
     for entry in entries.filter_map(Result::ok) {
         let (name, dir) = (entry.file_name(), entry.path());
-        let is_ours =
-            name.to_string_lossy().starts_with(TEMPORARY) && entry.file_type().is_ok_and(|kind| kind.is_dir());
+        let is_ours = name.to_string_lossy().starts_with(TEMPORARY)
+            && entry.file_type().is_ok_and(|kind| kind.is_dir());
         // A starting network locks its directory before it writes this file.
         if !is_ours || !dir.join(SHAPE_FILE).is_file() {
             continue;
@@ -210,7 +232,10 @@ fn remove(path: &Path) -> Result<(), StateError> {
 }
 
 fn new_temporary() -> Result<PathBuf, StateError> {
-    let made = tempfile::Builder::new().prefix(TEMPORARY).permissions(fs::Permissions::from_mode(0o700)).tempdir();
+    let made = tempfile::Builder::new()
+        .prefix(TEMPORARY)
+        .permissions(fs::Permissions::from_mode(0o700))
+        .tempdir();
     made.map(tempfile::TempDir::keep).map_err(|source| StateError::Io {
         operation: "creating a directory in",
         path: std::env::temp_dir(),
@@ -221,14 +246,16 @@ fn new_temporary() -> Result<PathBuf, StateError> {
 fn lock(dir: &Path) -> Result<LockFile, StateError> {
     LockFile::acquire(dir).map_err(|error| match error {
         StoreError::Locked { dir, pid } => {
-            let holder = pid.map_or_else(|| "another process".to_owned(), |pid| format!("process {pid}"));
+            let holder =
+                pid.map_or_else(|| "another process".to_owned(), |pid| format!("process {pid}"));
             StateError::InUse { dir, holder }
         }
         source => StateError::Lock { dir: dir.to_owned(), source },
     })
 }
 
-/// Whether the directory has foreign files. An interrupted start leaves only a lock, or a temporary shape file.
+/// Whether the directory has foreign files. An interrupted start leaves only a lock, or a temporary
+/// shape file.
 fn is_foreign(dir: &Path) -> bool {
     let Ok(entries) = fs::read_dir(dir) else { return false };
     let names: Vec<_> = entries.filter_map(Result::ok).map(|entry| entry.file_name()).collect();
@@ -271,13 +298,17 @@ mod tests {
             fs::create_dir(&dir).unwrap();
             dir
         };
-        let [dead, held, young, foreign] = ["smt-dev-dead", "smt-dev-held", "smt-dev-young", "other"].map(make);
+        let [dead, held, young, foreign] =
+            ["smt-dev-dead", "smt-dev-held", "smt-dev-young", "other"].map(make);
         for dir in [&dead, &held, &foreign] {
             write_shape(dir, &shape).unwrap();
         }
         let lock = lock(&held).unwrap();
         sweep(parent.path());
-        assert_eq!([&dead, &held, &young, &foreign].map(|dir| dir.exists()), [false, true, true, true]);
+        assert_eq!(
+            [&dead, &held, &young, &foreign].map(|dir| dir.exists()),
+            [false, true, true, true]
+        );
         drop(lock);
         sweep(parent.path());
         assert!(!held.exists());

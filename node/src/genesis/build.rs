@@ -17,17 +17,20 @@ use std::path::PathBuf;
 
 #[derive(Debug, Args)]
 pub(super) struct BuildCommand {
-    /// The network's description, a TOML file with name, kind, shards, operators, and a faucet or accounts. Each shard has four
-    /// replicas, so that it survives a dishonest one, unless the file sets `replicas`
+    /// The network's description, a TOML file with name, kind, shards, operators, and a faucet or
+    /// accounts. Each shard has four replicas, so that it survives a dishonest one, unless the file
+    /// sets `replicas`
     description: PathBuf,
-    /// Directory for genesis.bin, network.toml and, if the network has a key for state proofs, light.key. All are public
+    /// Directory for genesis.bin, network.toml and, if the network has a key for state proofs,
+    /// light.key. All are public
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
     /// Write nothing unless the genesis has this hash, which the coordinator has announced
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
     genesis_hash: Option<Digest>,
-    /// Continue an old network from these exports, or from directories with them. Receipts among them bring back payments that no store
-    /// has. The description needs a table `[restart]`, and --out also gets the start states and the report restart.json
+    /// Continue an old network from these exports, or from directories with them. Receipts among
+    /// them bring back payments that no store has. The description needs a table `[restart]`, and
+    /// --out also gets the start states and the report restart.json
     #[arg(long, value_name = "PATH", num_args = 1..)]
     from: Vec<PathBuf>,
 }
@@ -38,19 +41,24 @@ impl BuildCommand {
         let old = self.last_cut(&description)?;
         let Founded { genesis, book, starts } = found_after(&description, old.as_ref())?;
         let hash = book.genesis_hash;
-        let named =
-            |(operator, _): &(Operator, PathBuf)| format!("{} {}", operator.name(), words::fingerprint(operator));
+        let named = |(operator, _): &(Operator, PathBuf)| {
+            format!("{} {}", operator.name(), words::fingerprint(operator))
+        };
         let wanted = self.genesis_hash.unwrap_or(hash);
         ensure!(
             hash == wanted,
-            "these files give the genesis hash {}, not {}. Your description, verifying key, exports or operator files differ from the \
-             coordinator's. Compare the fingerprints: {}",
+            "these files give the genesis hash {}, not {}. Your description, verifying key, \
+             exports or operator files differ from the coordinator's. Compare the fingerprints: {}",
             hash.to_hex(),
             wanted.to_hex(),
             description.operators.iter().map(named).collect::<Vec<_>>().join(", ")
         );
-        let mut files = old.as_ref().map(|cut| output_files(&genesis, &starts, cut)).unwrap_or_default();
-        files.extend([(GENESIS_FILE.into(), genesis.to_bytes()), (NETWORK_FILE.into(), book.to_toml().into_bytes())]);
+        let mut files =
+            old.as_ref().map(|cut| output_files(&genesis, &starts, cut)).unwrap_or_default();
+        files.extend([
+            (GENESIS_FILE.into(), genesis.to_bytes()),
+            (NETWORK_FILE.into(), book.to_toml().into_bytes()),
+        ]);
         files.extend(genesis.verifying_keys().map(|keys| (LIGHT_KEY_FILE.into(), keys.concat())));
         self.write(&files)?;
         let parts = [
@@ -70,12 +78,16 @@ impl BuildCommand {
         if self.from.is_empty() && description.restart.is_none() {
             return Ok(None);
         }
-        ensure!(!self.from.is_empty(), "the description continues an old network, so name its exports with --from");
+        ensure!(
+            !self.from.is_empty(),
+            "the description continues an old network, so name its exports with --from"
+        );
         let remains = Remains::read(&self.from)?;
         let found = remains.genesis_hash.to_hex();
         let Some((wanted, choices)) = &description.restart else {
             bail!(
-                "the description does not name the old network. If its genesis hash is right, add:\n[restart]\ncontinues = \"{found}\""
+                "the description does not name the old network. If its genesis hash is right, \
+                 add:\n[restart]\ncontinues = \"{found}\""
             );
         };
         ensure!(
@@ -89,10 +101,16 @@ impl BuildCommand {
     /// Writes the files that are missing, unless one belongs to another network.
     fn write(&self, files: &[(PathBuf, Vec<u8>)]) -> anyhow::Result<()> {
         let paths = files.iter().map(|(name, bytes)| (self.out.join(name), bytes));
-        let (present, missing): (Vec<_>, Vec<_>) = paths.partition(|(path, _)| fs::symlink_metadata(path).is_ok());
+        let (present, missing): (Vec<_>, Vec<_>) =
+            paths.partition(|(path, _)| fs::symlink_metadata(path).is_ok());
         for (path, bytes) in present {
-            let is_equal = smt_base::durable::read(&path, bytes.len()).is_ok_and(|found| found == *bytes);
-            ensure!(is_equal, "{} already exists with other content and is not overwritten", path.display());
+            let is_equal =
+                smt_base::durable::read(&path, bytes.len()).is_ok_and(|found| found == *bytes);
+            ensure!(
+                is_equal,
+                "{} already exists with other content and is not overwritten",
+                path.display()
+            );
         }
         for (path, bytes) in missing {
             let dir = path.parent().unwrap_or(&self.out);
@@ -106,11 +124,20 @@ impl BuildCommand {
 /// Each operator with the fingerprint of its file, and the replicas that got no seat.
 fn operators(description: &Description, book: &AddressBook) -> String {
     let row = |(operator, _): &(Operator, PathBuf)| {
-        let seats = book.holders.values().filter(|holder| holder.operator == *operator.name()).count();
+        let seats =
+            book.holders.values().filter(|holder| holder.operator == *operator.name()).count();
         let spare: Vec<String> =
             (seats..operator.offers().len()).map(|index| operator.name().key_file(index)).collect();
-        let spare = if spare.is_empty() { String::new() } else { format!("; no seat for {}", spare.join(", ")) };
-        [operator.name().to_string(), words::fingerprint(operator).to_string(), format!("{seats}{spare}")]
+        let spare = if spare.is_empty() {
+            String::new()
+        } else {
+            format!("; no seat for {}", spare.join(", "))
+        };
+        [
+            operator.name().to_string(),
+            words::fingerprint(operator).to_string(),
+            format!("{seats}{spare}"),
+        ]
     };
     let head = ["operator", "fingerprint", "seats"].map(str::to_owned);
     let rows: Vec<_> = [head].into_iter().chain(description.operators.iter().map(row)).collect();

@@ -27,18 +27,19 @@ const PER_HOST_MAX: usize = 6_561;
 
 #[derive(Debug, Args)]
 pub(super) struct Development {
-    /// Directory for the files of a development network: genesis.bin, network.toml, keys/SHARD-REPLICA.key and, with prices, the keys
-    /// of the fee accounts fees/SHARD.key.
+    /// Directory for the files of a development network: genesis.bin, network.toml,
+    /// keys/SHARD-REPLICA.key and, with prices, the keys of the fee accounts fees/SHARD.key.
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Number of shards: a power of three from 1 to 19683.
     #[arg(long, value_name = "N", default_value_t = 3)]
     shards: u16,
-    /// Replicas per shard: 3, 4, 9 or 27. Three survive one crash but no dishonest replica. Four survive one replica that
-    /// crashes or lies, nine survive two, and 27 survive eight.
+    /// Replicas per shard: 3, 4, 9 or 27. Three survive one crash but no dishonest replica. Four
+    /// survive one replica that crashes or lies, nine survive two, and 27 survive eight.
     #[arg(long, value_name = "N", default_value_t = 3)]
     replicas: u8,
-    /// Create a development network and derive all keys from this number. INSECURE: anybody can do the same.
+    /// Create a development network and derive all keys from this number. INSECURE: anybody can do
+    /// the same.
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
     /// Length of an epoch, 100 to 60000 milliseconds.
@@ -53,10 +54,12 @@ pub(super) struct Development {
     /// Give this account a balance in base units. May be repeated.
     #[arg(long = "account", value_name = "ADDRESS=AMOUNT")]
     named: Vec<String>,
-    /// Create a closed network: only an object's owner sees its state, log and events, and followers must be admitted.
+    /// Create a closed network: only an object's owner sees its state, log and events, and
+    /// followers must be admitted.
     #[arg(long)]
     closed: bool,
-    /// The name and decimals with which the explorer shows money, such as GOLD:6 [default: plain base units]
+    /// The name and decimals with which the explorer shows money, such as GOLD:6 [default: plain
+    /// base units]
     #[arg(long, value_name = "NAME:DECIMALS")]
     currency: Option<Currency>,
     /// Give the network the limits and prices of a public one.
@@ -65,24 +68,28 @@ pub(super) struct Development {
     /// The fee of each payment, in base units [default: a hundredth of --unit-price]
     #[arg(long, value_name = "B")]
     fee: Option<u64>,
-    /// The deposit for 64 KiB of storage in an empty shard, in base units [default: so high that the whole supply cannot
-    /// buy all units of a shard, but at most 2000000]
+    /// The deposit for 64 KiB of storage in an empty shard, in base units [default: so high that
+    /// the whole supply cannot buy all units of a shard, but at most 2000000]
     #[arg(long, value_name = "B")]
     unit_price: Option<u64>,
-    /// Units of 64 KiB that each shard has for programs and objects. Replicas keep them in memory [default: 32768]
+    /// Units of 64 KiB that each shard has for programs and objects. Replicas keep them in memory
+    /// [default: 32768]
     #[arg(long, value_name = "N")]
     units: Option<u32>,
-    /// Fuel that the objects of a shard may use in a second [default: 100000000; five times as much without prices]
+    /// Fuel that the objects of a shard may use in a second [default: 100000000; five times as much
+    /// without prices]
     #[arg(long, value_name = "N")]
     fuel_per_second: Option<u64>,
     /// Bytes that they may store in a second [default: 4194304; five times as much without prices]
     #[arg(long, value_name = "N")]
     bytes_per_second: Option<u64>,
-    /// Address or host name of all replicas, or a list with one for each, shard by shard. A replica with a host name
-    /// listens on all addresses of its machine. After 6561 replicas the ports begin again, and a single IPv4 address is counted up.
+    /// Address or host name of all replicas, or a list with one for each, shard by shard. A replica
+    /// with a host name listens on all addresses of its machine. After 6561 replicas the ports
+    /// begin again, and a single IPv4 address is counted up.
     #[arg(long, value_name = "HOST,…", value_delimiter = ',', default_value = "127.0.0.1")]
     host: Vec<String>,
-    /// Port of the first replica. Each replica takes two ports: one for peers and the next one for JSON-RPC.
+    /// Port of the first replica. Each replica takes two ports: one for peers and the next one for
+    /// JSON-RPC.
     #[arg(long, value_name = "P", default_value_t = 9400)]
     base_port: u16,
 }
@@ -92,9 +99,11 @@ impl Development {
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let started = Instant::now();
         let plan = self.plan()?;
-        let out = self.out.as_deref().context("--out DIR is missing: the directory for the new files")?;
+        let out =
+            self.out.as_deref().context("--out DIR is missing: the directory for the new files")?;
         let nodes = plan.nodes();
-        let ports = usize::from(self.base_port).saturating_add(nodes.len().min(PER_HOST_MAX).saturating_mul(2));
+        let ports = usize::from(self.base_port)
+            .saturating_add(nodes.len().min(PER_HOST_MAX).saturating_mul(2));
         ensure!(
             self.base_port > 0 && ports <= 65_536,
             "--base-port {}: {} replicas need two ports each, between 1 and 65535",
@@ -110,7 +119,11 @@ impl Development {
         let [genesis_file, network_file, keys, fees] =
             [GENESIS_FILE, NETWORK_FILE, KEYS_DIR, FEES_DIR].map(|name| out.join(name));
         for path in [&genesis_file, &network_file, &keys, &fees] {
-            ensure!(fs::symlink_metadata(path).is_err(), "{} already exists and is not overwritten", path.display());
+            ensure!(
+                fs::symlink_metadata(path).is_err(),
+                "{} already exists and is not overwritten",
+                path.display()
+            );
         }
         let hosts = self.hosts(nodes.len())?;
         let made = plan.make(progress(started))?;
@@ -126,7 +139,8 @@ impl Development {
             };
             file.create(&keys.join(KeyFile::name(*node)))?;
         }
-        made.write_fee_keys(&fees).with_context(|| format!("writing the keys in {}", fees.display()))?;
+        made.write_fee_keys(&fees)
+            .with_context(|| format!("writing the keys in {}", fees.display()))?;
         publish(&genesis_file, &made.genesis.to_bytes())?;
         publish(&network_file, book.to_toml().as_bytes())?;
         print(&report(&made, out)?)
@@ -134,8 +148,8 @@ impl Development {
 
     fn plan(&self) -> anyhow::Result<Plan> {
         let seed = self.seed.context(
-            "a development network needs --seed N. For a network with secret keys, each operator runs `smt-node genesis operator`, \
-             and then `smt-node genesis build`",
+            "a development network needs --seed N. For a network with secret keys, each operator \
+             runs `smt-node genesis operator`, and then `smt-node genesis build`",
         )?;
         if let Err(broken) = check_size(self.shards, self.replicas, self.epoch_ms) {
             bail!("--{} {}: {}", broken.key.replace('_', "-"), broken.value, broken.rule);
@@ -147,8 +161,12 @@ impl Development {
         );
         let mut named = BTreeMap::new();
         for text in &self.named {
-            let (address, amount) = named_account(text).with_context(|| format!("--account {text}"))?;
-            ensure!(named.insert(address, amount).is_none(), "--account {text}: this account is given twice");
+            let (address, amount) =
+                named_account(text).with_context(|| format!("--account {text}"))?;
+            ensure!(
+                named.insert(address, amount).is_none(),
+                "--account {text}: this account is given twice"
+            );
         }
         let limits = self.limits()?;
         Ok(Plan {
@@ -166,7 +184,14 @@ impl Development {
     }
 
     fn limits(&self) -> anyhow::Result<Wanted> {
-        let Development { fuel_per_second, bytes_per_second, fee, unit_price, units: units_max, .. } = *self;
+        let Development {
+            fuel_per_second,
+            bytes_per_second,
+            fee,
+            unit_price,
+            units: units_max,
+            ..
+        } = *self;
         let is_public = self.public_limits;
         ensure!(
             is_public || (fee, unit_price, units_max) == (None, None, None),
@@ -177,15 +202,24 @@ impl Development {
 
     /// Where each of `count` replicas listens.
     fn hosts(&self, count: usize) -> anyhow::Result<Vec<Host>> {
-        let ports = |lap: u32| (self.base_port..u16::MAX).step_by(2).take(PER_HOST_MAX).map(move |port| (lap, port));
+        let ports = |lap: u32| {
+            (self.base_port..u16::MAX).step_by(2).take(PER_HOST_MAX).map(move |port| (lap, port))
+        };
         let places = (0..u32::MAX).flat_map(ports).zip(self.host.iter().cycle()).take(count);
         let hosts = places.map(|((lap, port), host)| {
             let machine = if lap == 0 || self.host.len() > 1 {
                 host.clone()
             } else {
-                let next = host.parse::<Ipv4Addr>().ok().and_then(|first| first.to_bits().checked_add(lap));
-                let rule =
-                    || format!("--host {host}: {count} replicas need an IPv4 address to count up, or one host each");
+                let next = host
+                    .parse::<Ipv4Addr>()
+                    .ok()
+                    .and_then(|first| first.to_bits().checked_add(lap));
+                let rule = || {
+                    format!(
+                        "--host {host}: {count} replicas need an IPv4 address to count up, or one \
+                         host each"
+                    )
+                };
                 Ipv4Addr::from_bits(next.with_context(rule)?).to_string()
             };
             Host::new(&machine, port).map_err(|rule| anyhow::anyhow!("--host {host}: {rule}"))
@@ -198,19 +232,32 @@ fn book(made: &Made, hosts: Vec<Host>) -> anyhow::Result<AddressBook> {
     let mut places = BTreeMap::new();
     for ((node, member), host) in made.members.iter().zip(hosts) {
         let identity = smt_gossip::keypair_from_seed(&mut member.seeds.identity.clone());
-        let peer = identity.with_context(|| format!("making the identity of replica {node}"))?.public().to_peer_id();
-        let rpc = SocketAddr::new(host.ip().unwrap_or(Ipv4Addr::UNSPECIFIED.into()), host.rpc_port());
+        let peer = identity
+            .with_context(|| format!("making the identity of replica {node}"))?
+            .public()
+            .to_peer_id();
+        let rpc =
+            SocketAddr::new(host.ip().unwrap_or(Ipv4Addr::UNSPECIFIED.into()), host.rpc_port());
         places.insert(*node, Place { peer, addr: host.multiaddr(), rpc });
     }
-    Ok(AddressBook { genesis_hash: made.genesis_hash, development: true, places, holders: BTreeMap::new() })
+    Ok(AddressBook {
+        genesis_hash: made.genesis_hash,
+        development: true,
+        places,
+        holders: BTreeMap::new(),
+    })
 }
 
-fn report(Made { genesis, genesis_hash, members, fee_seeds }: &Made, out: &Path) -> anyhow::Result<String> {
-    let (dir, mut text) = (out.display(), words::network(genesis, genesis_hash)? + &words::limits(genesis));
+fn report(
+    Made { genesis, genesis_hash, members, fee_seeds }: &Made,
+    out: &Path,
+) -> anyhow::Result<String> {
+    let (dir, mut text) =
+        (out.display(), words::network(genesis, genesis_hash)? + &words::limits(genesis));
     if !fee_seeds.is_empty() {
         text += &format!(
-            "\nThe keys of the fee accounts are in {dir}/{FEES_DIR}. No replica needs them. To spend the fees:\n  \
-             smt-node wallet import --key-file {dir}/{FEES_DIR}/SHARD.key\n"
+            "\nThe keys of the fee accounts are in {dir}/{FEES_DIR}. No replica needs them. To \
+             spend the fees:\n  smt-node wallet import --key-file {dir}/{FEES_DIR}/SHARD.key\n"
         );
     }
     let first = members.keys().next().map(|node| KeyFile::name(*node)).unwrap_or_default();

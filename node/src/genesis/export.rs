@@ -27,8 +27,8 @@ pub(super) struct ExportCommand {
     /// Directory for the exports. Each is named SHARD-SEAT-HASH.export
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
-    /// Export all credits between shards that the store has, and not only those of about the last 100,000 payments. Use it if the
-    /// surviving store of another shard is far behind
+    /// Export all credits between shards that the store has, and not only those of about the last
+    /// 100,000 payments. Use it if the surviving store of another shard is far behind
     #[arg(long)]
     all_credits: bool,
 }
@@ -42,20 +42,26 @@ impl ExportCommand {
             let examined = Store::examine(state, &context);
             let Examined { store, identity, .. } =
                 examined.context("only the store of a stopped node can be exported")?;
-            let node =
-                owner(&identity, &network, &hash).map_err(|text| anyhow!("{} has a store {text}", state.display()))?;
+            let node = owner(&identity, &network, &hash)
+                .map_err(|text| anyhow!("{} has a store {text}", state.display()))?;
             let disk = Disk::new(Arc::new(store));
             let export = Export::read(&disk, &network, node, credit_bytes);
             // A row that cannot be read looks like one that is absent.
-            disk.failure().map_or(Ok(()), Err).with_context(|| format!("reading {}", state.display()))?;
+            disk.failure()
+                .map_or(Ok(()), Err)
+                .with_context(|| format!("reading {}", state.display()))?;
             let export = export.with_context(|| format!("cannot export {}", state.display()))?;
 
-            let seat = if node.is_follower() { "follower".to_owned() } else { node.replica.to_string() };
+            let seat =
+                if node.is_follower() { "follower".to_owned() } else { node.replica.to_string() };
             let bytes = export_file(&genesis, &export);
-            // Several followers, and a seat's old and new machine, may all contribute. The hash keeps their files apart.
-            let hash = hex::encode(blake3::hash(&bytes).as_bytes().first_chunk::<4>().unwrap_or(&[0; 4]));
+            // Several followers, and a seat's old and new machine, may all contribute. The hash
+            // keeps their files apart.
+            let hash =
+                hex::encode(blake3::hash(&bytes).as_bytes().first_chunk::<4>().unwrap_or(&[0; 4]));
             let path = self.out.join(format!("{}-{seat}-{hash}.export", node.shard));
-            let written = durable::make_dir(&self.out).and_then(|()| durable::replace(&path, &bytes));
+            let written =
+                durable::make_dir(&self.out).and_then(|()| durable::replace(&path, &bytes));
             written.with_context(|| format!("writing {}", path.display()))?;
             let (epoch, accounts) = (export.header().epoch, export.contents.accounts.len());
             print(&format!(

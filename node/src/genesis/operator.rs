@@ -16,21 +16,25 @@ use std::path::PathBuf;
 pub(super) struct OperatorCommand {
     /// Your name among the operators: lowercase letters, digits and hyphens
     name: Name,
-    /// The IP address or host name and the port at which the others reach a replica. Repeat it for replicas on several machines. A
-    /// replica serves JSON-RPC on the next port, to its own machine only
+    /// The IP address or host name and the port at which the others reach a replica. Repeat it for
+    /// replicas on several machines. A replica serves JSON-RPC on the next port, to its own machine
+    /// only
     #[arg(long = "address", value_name = "HOST:PORT", required = true)]
     addresses: Vec<Host>,
-    /// The number of replicas that you offer to run. With one address, they take the ports PORT, PORT+2, … [default: one for each address]
+    /// The number of replicas that you offer to run. With one address, they take the ports PORT,
+    /// PORT+2, … [default: one for each address]
     #[arg(long, value_name = "N")]
     seats: Option<usize>,
-    /// Directory for the public file NAME.operator and the secret files keys/NAME-1.key, keys/NAME-2.key, …
+    /// Directory for the public file NAME.operator and the secret files keys/NAME-1.key,
+    /// keys/NAME-2.key, …
     #[arg(long, value_name = "DIR", default_value = ".")]
     out: PathBuf,
 }
 
 impl OperatorCommand {
     pub(super) fn run(&self) -> anyhow::Result<()> {
-        let (dir, public) = (self.out.join(KEYS_DIR), self.out.join(format!("{}.operator", self.name)));
+        let (dir, public) =
+            (self.out.join(KEYS_DIR), self.out.join(format!("{}.operator", self.name)));
         let (mut files, mut replicas) = (Vec::new(), Vec::new());
         for (index, host) in self.hosts()?.into_iter().enumerate() {
             let seeds = ReplicaSeeds::generate()
@@ -40,9 +44,14 @@ impl OperatorCommand {
             files.push((dir.join(self.name.key_file(index)), keys));
         }
         for path in files.iter().map(|(path, _)| path).chain([&public]) {
-            ensure!(fs::symlink_metadata(path).is_err(), "{} already exists and is not overwritten", path.display());
+            ensure!(
+                fs::symlink_metadata(path).is_err(),
+                "{} already exists and is not overwritten",
+                path.display()
+            );
         }
-        let operator = Operator::sign(self.name.clone(), &replicas).context("making the replicas' identities")?;
+        let operator = Operator::sign(self.name.clone(), &replicas)
+            .context("making the replicas' identities")?;
         check_distinct(&[(operator.clone(), public.clone())])?;
         // The keys first, so that no public file offers keys that are lost.
         durable::make_dir(&dir).with_context(|| format!("making {}", dir.display()))?;
@@ -53,7 +62,8 @@ impl OperatorCommand {
         }
         publish(&public, operator.to_toml().as_bytes())?;
         print(&format!(
-            "{text}public      {}\n\nSend the public file to the other operators, and tell them its fingerprint over a separate channel.\n",
+            "{text}public      {}\n\nSend the public file to the other operators, and tell them \
+             its fingerprint over a separate channel.\n",
             public.display()
         ))
     }
@@ -69,8 +79,12 @@ impl OperatorCommand {
             return Ok(self.addresses.clone());
         };
         let ports = (first.port()..u16::MAX).step_by(2).take(seats);
-        let hosts: Vec<Host> = ports.filter_map(|port| Host::new(first.machine(), port).ok()).collect();
-        ensure!(hosts.len() == seats, "--address {first}: {seats} replicas need two ports each, up to 65535");
+        let hosts: Vec<Host> =
+            ports.filter_map(|port| Host::new(first.machine(), port).ok()).collect();
+        ensure!(
+            hosts.len() == seats,
+            "--address {first}: {seats} replicas need two ports each, up to 65535"
+        );
         Ok(hosts)
     }
 }

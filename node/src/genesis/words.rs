@@ -13,7 +13,9 @@ use smt_restart::Report;
 use smt_restart::report::ShardEnd;
 use smt_types::committee::quorum;
 use smt_types::message::NodeId;
-use smt_types::{Access, Address, Amount, Bounded, Digest, Genesis, NetworkKind, ReplicaIndex, ShardAddress};
+use smt_types::{
+    Access, Address, Amount, Bounded, Digest, Genesis, NetworkKind, ReplicaIndex, ShardAddress,
+};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -29,13 +31,18 @@ pub(super) fn fingerprint(operator: &Operator) -> Fingerprint {
 /// Hash, kind, shape, money and proofs.
 pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String> {
     let kind = match genesis.kind() {
-        NetworkKind::Development => "a development network. INSECURE: anybody can derive all its keys",
+        NetworkKind::Development => {
+            "a development network. INSECURE: anybody can derive all its keys"
+        }
         NetworkKind::Test => "a test network: its keys are secret, and its money is worthless",
         NetworkKind::Value => "a network of value: its keys are secret, and its money is real",
     };
-    let sizes: BTreeSet<usize> = genesis.committees.iter().map(|committee| committee.len()).collect();
-    let sizes: Vec<_> =
-        sizes.iter().map(|size| format!("{size} replicas, of which {} must sign", quorum(*size))).collect();
+    let sizes: BTreeSet<usize> =
+        genesis.committees.iter().map(|committee| committee.len()).collect();
+    let sizes: Vec<_> = sizes
+        .iter()
+        .map(|size| format!("{size} replicas, of which {} must sign", quorum(*size)))
+        .collect();
     let faucet = match &*genesis.faucets {
         [] => "none".to_owned(),
         [address] => address.to_bech32(genesis.hrp()),
@@ -48,13 +55,20 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
     };
     let access = match genesis.access {
         Access::Open => "open: anybody can read all objects and run a follower",
-        Access::Closed => "closed: only an object's owner sees its state and log, and followers must be admitted",
+        Access::Closed => {
+            "closed: only an object's owner sees its state and log, and followers must be admitted"
+        }
     };
-    let coin = genesis.currency.map(|coin| format!("; one {} is 10^{} base units", coin.name(), coin.decimals()));
+    let coin = genesis
+        .currency
+        .map(|coin| format!("; one {} is 10^{} base units", coin.name(), coin.decimals()));
     let proofs = LightKey::of(genesis)?.map(|key| key.trust.to_string());
     let pool = match &genesis.pool {
         Some(pool) => {
-            format!("a shielded pool, whose key is {}", smt_pool::VerifyingKey::read(&pool.verifying_key)?.trust())
+            format!(
+                "a shielded pool, whose key is {}",
+                smt_pool::VerifyingKey::read(&pool.verifying_key)?.trust()
+            )
         }
         None if genesis.is_development() => "a shielded pool with the development key".to_owned(),
         None => "none: the network has no private payments".to_owned(),
@@ -64,7 +78,10 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
         ["network".to_owned(), genesis.network.to_string()],
         ["kind".to_owned(), format!("{kind}. Addresses begin with {}1", genesis.hrp().as_str())],
         ["access".to_owned(), access.to_owned()],
-        ["shards".to_owned(), format!("{}, each with {}", genesis.committees.len(), sizes.join(", or "))],
+        [
+            "shards".to_owned(),
+            format!("{}, each with {}", genesis.committees.len(), sizes.join(", or ")),
+        ],
         ["epochs".to_owned(), format!("{} ms", genesis.epoch_ms)],
         ["rules".to_owned(), genesis.rules.to_string()],
         [
@@ -82,22 +99,30 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
         ],
         ["faucet".to_owned(), faucet],
         ["fees".to_owned(), fees.to_owned()],
-        ["proofs".to_owned(), proofs.unwrap_or("none: the network has no key for proofs of its state".to_owned())],
+        [
+            "proofs".to_owned(),
+            proofs.unwrap_or("none: the network has no key for proofs of its state".to_owned()),
+        ],
         ["pool".to_owned(), pool],
     ];
-    let continued = genesis
-        .ancestors()
-        .first()
-        .map(|old| ["continues".to_owned(), format!("network {}, genesis {}", old.network, old.genesis_hash.to_hex())]);
+    let continued = genesis.ancestors().first().map(|old| {
+        [
+            "continues".to_owned(),
+            format!("network {}, genesis {}", old.network, old.genesis_hash.to_hex()),
+        ]
+    });
     Ok(columns(&rows.into_iter().chain(continued).collect::<Vec<_>>()))
 }
 
 /// Where the old shards have ended, and what the last cut has done.
 pub(crate) fn restart(report: &Report) -> String {
     let row = |end: &ShardEnd| {
-        let seats: Vec<String> = end.seats.iter().map(|seat| format!("{}/{seat}", end.shard)).collect();
-        let verdict =
-            end.doubt.as_ref().map_or("has all that was final".to_owned(), |doubt| format!("WARNING: {doubt}"));
+        let seats: Vec<String> =
+            end.seats.iter().map(|seat| format!("{}/{seat}", end.shard)).collect();
+        let verdict = end
+            .doubt
+            .as_ref()
+            .map_or("has all that was final".to_owned(), |doubt| format!("WARNING: {doubt}"));
         [end.shard.clone(), end.epoch.to_string(), seats.join(", "), verdict]
     };
     let head = ["old shard", "last epoch", "exported seats", ""].map(str::to_owned);
@@ -139,16 +164,19 @@ pub(super) fn accounts(genesis: &Genesis) -> String {
     let rest = largest.split_off(largest.len().min(ACCOUNTS_MAX));
     let are_burned = burns_fees(genesis);
     let collectors = genesis.fee_accounts.iter().filter(|_| !are_burned);
-    let unlisted = collectors.filter(|collector| largest.iter().all(|(address, _)| address != *collector));
+    let unlisted =
+        collectors.filter(|collector| largest.iter().all(|(address, _)| address != *collector));
     let balance = |address: &Address| {
         let at = genesis.accounts.binary_search_by_key(address, |(other, _)| *other).ok()?;
         genesis.accounts.get(at).map(|(_, balance)| *balance)
     };
     let [faucets, fees] = [&*genesis.faucets, &*genesis.fee_accounts].map(BTreeSet::from_iter);
-    let unlisted: Vec<_> = unlisted.map(|address| (*address, balance(address).unwrap_or(Amount::ZERO))).collect();
+    let unlisted: Vec<_> =
+        unlisted.map(|address| (*address, balance(address).unwrap_or(Amount::ZERO))).collect();
     let row = |(address, balance): &(Address, Amount)| {
         let roles = [(&faucets, "faucet"), (&fees, "fees")];
-        let roles: Vec<&str> = roles.iter().filter(|(all, _)| all.contains(address)).map(|(_, role)| *role).collect();
+        let roles: Vec<&str> =
+            roles.iter().filter(|(all, _)| all.contains(address)).map(|(_, role)| *role).collect();
         [
             address.to_bech32(genesis.hrp()),
             address.shard(genesis.level).to_string(),
@@ -158,23 +186,34 @@ pub(super) fn accounts(genesis: &Genesis) -> String {
     };
     let head = ["account", "shard", "balance", ""].map(str::to_owned);
     let rows: Vec<_> = [head].into_iter().chain(largest.iter().chain(&unlisted).map(row)).collect();
-    let more =
-        rest.first().map(|(_, most)| format!("{} with at most {most} each\n", count(rest.len(), "further account")));
+    let more = rest.first().map(|(_, most)| {
+        format!("{} with at most {most} each\n", count(rest.len(), "further account"))
+    });
     format!("\n{}{}", columns(&rows), more.unwrap_or_default())
 }
 
-/// Each seat with its key, and with its operator and address if the book has them. Then who could stop or fork a shard.
+/// Each seat with its key, and with its operator and address if the book has them. Then who could
+/// stop or fork a shard.
 pub(super) fn seats(genesis: &Genesis, book: Option<&AddressBook>) -> String {
     let holders = book.map(|book| &book.holders).filter(|holders| !holders.is_empty());
-    let heading = |text: &str, is_known: bool| if is_known { text.to_owned() } else { String::new() };
+    let heading =
+        |text: &str, is_known: bool| if is_known { text.to_owned() } else { String::new() };
     let (is_held, is_placed) = (holders.is_some(), book.is_some());
-    let head = [("seat", true), ("key", true), ("address", is_placed), ("operator", is_held), ("key file", is_held)];
+    let head = [
+        ("seat", true),
+        ("key", true),
+        ("address", is_placed),
+        ("operator", is_held),
+        ("key file", is_held),
+    ];
     let mut rows = vec![head.map(|(text, is_known)| heading(text, is_known))];
     for (shard, committee) in ShardAddress::all(genesis.level).zip(genesis.committees.iter()) {
         for (keys, replica) in committee.iter().zip(0..=u8::MAX) {
             let node = NodeId { shard, replica: ReplicaIndex(replica) };
-            let (place, holder) =
-                (book.and_then(|book| book.places.get(&node)), holders.and_then(|all| all.get(&node)));
+            let (place, holder) = (
+                book.and_then(|book| book.places.get(&node)),
+                holders.and_then(|all| all.get(&node)),
+            );
             rows.push([
                 format!("{shard}-{replica}"),
                 Fingerprint::from(&keys.ed25519).to_string(),
@@ -191,21 +230,24 @@ pub(super) fn seats(genesis: &Genesis, book: Option<&AddressBook>) -> String {
 
 /// How to start a replica with this key file.
 pub(super) fn start(genesis: &Genesis, dir: &Path, keys: &str) -> String {
-    let retain =
-        Bounds::of(genesis).map(|bounds| format!(" --retain-bytes {}", bounds.retention())).unwrap_or_default();
+    let retain = Bounds::of(genesis)
+        .map(|bounds| format!(" --retain-bytes {}", bounds.retention()))
+        .unwrap_or_default();
     let dir = dir.display();
     format!(
-        "\nGive each replica a state directory of its own. Once, before its very first start, run:\n  \
-         smt-node init --first-start --state STATE\n\
-         Then start each replica with its own key file, in any order and at any time:\n  \
-         smt-node run --genesis {dir}/{GENESIS_FILE} --address-book {dir}/{NETWORK_FILE} --keys {keys} --state STATE{retain}\n"
+        "\nGive each replica a state directory of its own. Once, before its very first start, \
+         run:\n  smt-node init --first-start --state STATE\nThen start each replica with its own \
+         key file, in any order and at any time:\n  smt-node run --genesis {dir}/{GENESIS_FILE} \
+         --address-book {dir}/{NETWORK_FILE} --keys {keys} --state STATE{retain}\n"
     )
 }
 
 /// Who could stop or fork which shards alone, in committees of `size`.
 fn risks(holders: &BTreeMap<NodeId, Holder>, size: usize) -> String {
     let mut alike: BTreeMap<_, Vec<String>> = BTreeMap::new();
-    for ((power, name), shards) in powers(holders.iter().map(|(node, holder)| (*node, &holder.operator))) {
+    for ((power, name), shards) in
+        powers(holders.iter().map(|(node, holder)| (*node, &holder.operator)))
+    {
         alike.entry((power, shards)).or_default().push(name.to_string());
     }
     let mut lines = Vec::new();
@@ -214,18 +256,31 @@ fn risks(holders: &BTreeMap<NodeId, Holder>, size: usize) -> String {
         let found: Vec<_> = alike.iter().filter(|((held, _), _)| *held == power).collect();
         for ((_, shards), names) in &found {
             let shards: Vec<String> = shards.iter().map(ToString::to_string).collect();
-            let (each, plural) = (if names.len() > 1 { " each" } else { "" }, if shards.len() > 1 { "s" } else { "" });
-            lines.push(format!("WARNING: {} could{each} {verb} shard{plural} {} alone.", list(names), list(&shards)));
+            let (each, plural) = (
+                if names.len() > 1 { " each" } else { "" },
+                if shards.len() > 1 { "s" } else { "" },
+            );
+            lines.push(format!(
+                "WARNING: {} could{each} {verb} shard{plural} {} alone.",
+                list(names),
+                list(&shards)
+            ));
         }
         lines.push(match power {
-            _ if found.is_empty() => format!("No operator can {verb} a shard alone: that takes {seats} of its {size} seats."),
+            _ if found.is_empty() => format!(
+                "No operator can {verb} a shard alone: that takes {seats} of its {size} seats."
+            ),
             Power::Fork if seats == 1 => format!(
-                "  A committee of {size} survives one crash, but no dishonest replica: a single one can get the same money spent twice.\n  \
-                 Unless you trust every operator, found the network with `replicas = 4` and at least four operators."
+                "  A committee of {size} survives one crash, but no dishonest replica: a single \
+                 one can get the same money spent twice.\n  Unless you trust every operator, \
+                 found the network with `replicas = 4` and at least four operators."
             ),
             Power::Stop | Power::Fork => {
                 let operators = size.div_ceil(seats.saturating_sub(1).max(1));
-                format!("  That takes {seats} of a committee's {size} seats. To prevent it, each shard needs {operators} operators.")
+                format!(
+                    "  That takes {seats} of a committee's {size} seats. To prevent it, each \
+                     shard needs {operators} operators."
+                )
             }
         });
     }
@@ -234,17 +289,26 @@ fn risks(holders: &BTreeMap<NodeId, Holder>, size: usize) -> String {
 
 /// A warning if some replicas have a loopback address and others do not.
 fn unreachable(book: &AddressBook) -> Option<String> {
-    let is_loopback =
-        |text: String| socket_addr(&text).map_or(text.contains("/localhost/"), |addr| addr.ip().is_loopback());
+    let is_loopback = |text: String| {
+        socket_addr(&text).map_or(text.contains("/localhost/"), |addr| addr.ip().is_loopback())
+    };
     let hidden = book.places.values().filter(|place| is_loopback(place.addr.to_string())).count();
     (1..book.places.len()).contains(&hidden).then(|| {
-        format!("WARNING: other machines cannot reach the {} with a loopback address.\n", count(hidden, "replica"))
+        format!(
+            "WARNING: other machines cannot reach the {} with a loopback address.\n",
+            count(hidden, "replica")
+        )
     })
 }
 
 /// Whether the fee accounts are the ones for which no key exists.
 fn burns_fees(genesis: &Genesis) -> bool {
-    let empty = Genesis::development(genesis.network, genesis.level, Bounded::default(), Bounded::default());
+    let empty = Genesis::development(
+        genesis.network,
+        genesis.level,
+        Bounded::default(),
+        Bounded::default(),
+    );
     empty.with_limits(genesis.limits).fee_accounts == genesis.fee_accounts
 }
 

@@ -32,13 +32,15 @@ const RETAIN_BYTES: u64 = 4 << 30;
 
 /// Join a network with an endpoint's URL and the genesis hash, and run a follower.
 ///
-/// Only the hash is trusted, so get it from the network's founders and not from the endpoint. The follower only makes
-/// outgoing connections, so it works behind NAT. The network is also saved in the wallet, as its default if it has none.
+/// Only the hash is trusted, so get it from the network's founders and not from the endpoint. The
+/// follower only makes outgoing connections, so it works behind NAT. The network is also saved in
+/// the wallet, as its default if it has none.
 ///
-/// This is `smt-node run` with other defaults, and it takes the same flags and settings. --state is a directory in
-/// ~/.local/share/smt/nodes, --follow is a random shard, --rpc is 127.0.0.1:9401 or a free port, and --retain-bytes is
-/// 4GiB. The same command starts the node again, even while the endpoint is down. With --keys from `smt-node seat
-/// request`, it asks for a seat in the shard that it follows.
+/// This is `smt-node run` with other defaults, and it takes the same flags and settings. --state is
+/// a directory in ~/.local/share/smt/nodes, --follow is a random shard, --rpc is 127.0.0.1:9401 or
+/// a free port, and --retain-bytes is 4GiB. The same command starts the node again, even while the
+/// endpoint is down. With --keys from `smt-node seat request`, it asks for a seat in the shard that
+/// it follows.
 #[derive(Debug, Args)]
 pub struct JoinCommand {
     /// Any endpoint of the network, such as https://testnet.example.org
@@ -94,32 +96,43 @@ impl JoinCommand {
         admission::check(&settings, &verified.genesis, &state)?;
 
         let shard = shard(&verified, &state)?;
-        if settings.keys.is_none() && settings.next_keys.is_none() && settings.faucet_key.is_none() {
+        if settings.keys.is_none() && settings.next_keys.is_none() && settings.faucet_key.is_none()
+        {
             settings.follow.get_or_insert_with(|| shard.to_string());
         }
-        let shard = settings.follow.as_ref().and_then(|follow| follow.parse().ok()).unwrap_or(shard);
-        let knows_others =
-            !settings.bootnodes.is_empty() || settings.address_book.is_some() || state.join(records::FILE).exists();
+        let shard =
+            settings.follow.as_ref().and_then(|follow| follow.parse().ok()).unwrap_or(shard);
+        let knows_others = !settings.bootnodes.is_empty()
+            || settings.address_book.is_some()
+            || state.join(records::FILE).exists();
         match endpoint::bootnodes(&client, &verified, shard) {
             Ok(bootnodes) => settings.bootnodes.extend(bootnodes.iter().map(ToString::to_string)),
-            Err(error) if knows_others => say(&format!("warning: {error:#}. Trying the replicas that this node knows")),
+            Err(error) if knows_others => {
+                say(&format!("warning: {error:#}. Trying the replicas that this node knows"))
+            }
             Err(error) => return Err(error),
         }
         if !is_kept {
-            let written = durable::make_own_dir(&state).and_then(|()| durable::replace(&kept_file, &verified.file));
+            let written = durable::make_own_dir(&state)
+                .and_then(|()| durable::replace(&kept_file, &verified.file));
             written.with_context(|| format!("cannot write {}", kept_file.display()))?;
         }
         if ["retain_bytes", "retain_epochs"].iter().all(|key| layered.origin(key) == "default") {
             settings.retain_bytes = RETAIN_BYTES;
         }
         // The address book has the port of a replica.
-        if settings.rpc_addr.is_none() && settings.address_book.is_none() && TcpListener::bind(RPC_DEFAULT).is_err() {
+        if settings.rpc_addr.is_none()
+            && settings.address_book.is_none()
+            && TcpListener::bind(RPC_DEFAULT).is_err()
+        {
             settings.rpc_addr = Some(SocketAddr::new(RPC_DEFAULT.ip(), 0));
         }
         (settings.genesis, settings.state) = (Some(kept_file), Some(state));
 
-        // The wallet can use the given endpoint at once. The node's own comes first as soon as its port is known.
-        let mut unsaved = self.save_in_wallet(&verified, None).inspect(|saved| say(saved)).map(|_| verified);
+        // The wallet can use the given endpoint at once. The node's own comes first as soon as its
+        // port is known.
+        let mut unsaved =
+            self.save_in_wallet(&verified, None).inspect(|saved| say(saved)).map(|_| verified);
         let mut progress = Progress::new(&settings.bootnodes);
         run_observed(&settings, &mut |member| {
             if let Some(verified) = unsaved.take() {
@@ -130,8 +143,8 @@ impl JoinCommand {
     }
 
     fn read(&self, file: &Path) -> anyhow::Result<Verified> {
-        let bytes =
-            durable::read(file, MAX_GENESIS_BYTES).with_context(|| format!("cannot read {}", file.display()))?;
+        let bytes = durable::read(file, MAX_GENESIS_BYTES)
+            .with_context(|| format!("cannot read {}", file.display()))?;
         Verified::new(bytes, self.genesis_hash)
             .with_context(|| format!("{} is not this network's genesis", file.display()))
     }
@@ -145,15 +158,23 @@ impl JoinCommand {
             format!("http://{addr}")
         });
         let endpoints: Vec<String> = own.into_iter().chain([self.url.clone()]).collect();
-        let saved = wallet_dir(self.wallet_dir.clone()).map_err(|failure| failure.message.clone()).and_then(|dir| {
-            names::save(&dir, self.name.as_ref(), verified.hash, &verified.file, &endpoints)
-                .map_err(|error| chain(&error))
-        });
-        let saved =
-            saved.inspect_err(|why| say(&format!("warning: the network is not saved in the wallet: {why}"))).ok()?;
+        let saved = wallet_dir(self.wallet_dir.clone())
+            .map_err(|failure| failure.message.clone())
+            .and_then(|dir| {
+                names::save(&dir, self.name.as_ref(), verified.hash, &verified.file, &endpoints)
+                    .map_err(|error| chain(&error))
+            });
+        let saved = saved
+            .inspect_err(|why| {
+                say(&format!("warning: the network is not saved in the wallet: {why}"))
+            })
+            .ok()?;
         Some(match saved.is_default {
             true => format!("wallet   knows it as {}, its default network", saved.name),
-            false => format!("wallet   knows it as {0}: use --network {0}, or `smt-node network use {0}`", saved.name),
+            false => format!(
+                "wallet   knows it as {0}: use --network {0}, or `smt-node network use {0}`",
+                saved.name
+            ),
         })
     }
 }
@@ -168,10 +189,15 @@ fn describe(Verified { genesis, hash, .. }: &Verified, state: &Path) -> anyhow::
     Ok(())
 }
 
-/// The shard that the store in `state` follows. For a new node a random one, which spreads the followers over the committees.
+/// The shard that the store in `state` follows. For a new node a random one, which spreads the
+/// followers over the committees.
 fn shard(verified: &Verified, state: &Path) -> anyhow::Result<ShardAddress> {
     let (identity, random) = (Store::identity(state)?, RandomState::new());
-    let is_followed = |shard| identity == Some(hex::encode(start::identity(verified.hash, NodeId::follower(shard))));
+    let is_followed = |shard| {
+        identity == Some(hex::encode(start::identity(verified.hash, NodeId::follower(shard))))
+    };
     let shards = ShardAddress::all(verified.genesis.level);
-    Ok(shards.max_by_key(|shard| (is_followed(*shard), random.hash_one(shard.index()))).unwrap_or(ShardAddress::ROOT))
+    Ok(shards
+        .max_by_key(|shard| (is_followed(*shard), random.hash_one(shard.index())))
+        .unwrap_or(ShardAddress::ROOT))
 }

@@ -38,9 +38,11 @@ impl Verified {
     }
 }
 
-/// The genesis with this hash: the one that the node has `kept`, the `given` one, or else the endpoint's.
+/// The genesis with this hash: the one that the node has `kept`, the `given` one, or else the
+/// endpoint's.
 ///
-/// An endpoint of another network is an error only at the first start, so that no endpoint can keep a node from restarting.
+/// An endpoint of another network is an error only at the first start, so that no endpoint can keep
+/// a node from restarting.
 pub(super) fn genesis(
     url: &str,
     reply: Result<GenesisReply, ClientError>,
@@ -55,42 +57,65 @@ pub(super) fn genesis(
     kept.or(given).map_or_else(|| fetched(url, reply, hash), Ok)
 }
 
-fn check_claim(url: &str, reply: &Result<GenesisReply, ClientError>, hash: Digest) -> anyhow::Result<()> {
-    if let Some(found) = reply.as_ref().ok().map(|reply| Digest(reply.hash.0)).filter(|found| *found != hash) {
+fn check_claim(
+    url: &str,
+    reply: &Result<GenesisReply, ClientError>,
+    hash: Digest,
+) -> anyhow::Result<()> {
+    if let Some(found) =
+        reply.as_ref().ok().map(|reply| Digest(reply.hash.0)).filter(|found| *found != hash)
+    {
         bail!(
-            "{url} belongs to another network: it reports genesis hash {found}, but --genesis-hash is {hash}. \
-             Check both with the network's founders, and never take the hash from the endpoint"
+            "{url} belongs to another network: it reports genesis hash {found}, but \
+             --genesis-hash is {hash}. Check both with the network's founders, and never take the \
+             hash from the endpoint"
         );
     }
     Ok(())
 }
 
-fn fetched(url: &str, reply: Result<GenesisReply, ClientError>, hash: Digest) -> anyhow::Result<Verified> {
+fn fetched(
+    url: &str,
+    reply: Result<GenesisReply, ClientError>,
+    hash: Digest,
+) -> anyhow::Result<Verified> {
     let Some(HexBytes(file)) = reply.context("cannot fetch the genesis")?.file else {
-        bail!("{url} does not send the genesis file; get it from the founders and add --genesis FILE");
+        bail!(
+            "{url} does not send the genesis file; get it from the founders and add --genesis FILE"
+        );
     };
-    Verified::new(file, hash).with_context(|| format!("{url} has sent a false genesis; use another endpoint"))
+    Verified::new(file, hash)
+        .with_context(|| format!("{url} has sent a false genesis; use another endpoint"))
 }
 
 /// Addresses of replicas, signed by themselves. Those of `shard` come first.
-pub(super) fn bootnodes(client: &Client, of: &Verified, shard: ShardAddress) -> anyhow::Result<Vec<PeerAddr>> {
-    let reply = client.call::<GetBootnodes>(&Empty {}).context("cannot fetch the addresses of replicas")?;
+pub(super) fn bootnodes(
+    client: &Client,
+    of: &Verified,
+    shard: ShardAddress,
+) -> anyhow::Result<Vec<PeerAddr>> {
+    let reply =
+        client.call::<GetBootnodes>(&Empty {}).context("cannot fetch the addresses of replicas")?;
     let roster = Roster::new(&of.network);
     let learn_seats = |shard: ShardAddress| {
         let reply = client.call::<GetHandOvers>(&HandOversQuery { shard: shard.into() }).ok()?;
         let hand_overs = smt_api::convert::hand_overs(&reply).ok()?;
-        hand_overs.iter().try_for_each(|hand_over| roster.take(hand_over, &RealChecker).ok().map(drop))
+        hand_overs
+            .iter()
+            .try_for_each(|hand_over| roster.take(hand_over, &RealChecker).ok().map(drop))
     };
     let chosen = choose(signed_records(&reply.records, of.hash, &roster, learn_seats), shard);
     ensure!(
         !chosen.is_empty(),
-        "{} has sent no address that a replica of this network has signed; use another endpoint, or add --bootnode",
+        "{} has sent no address that a replica of this network has signed; use another endpoint, \
+         or add --bootnode",
         client.url()
     );
     Ok(chosen)
 }
 
-/// The records with a valid signature. `learn_seats` adds a shard's hand-overs to `roster`; after it has failed, it is not called again.
+/// The records with a valid signature. `learn_seats` adds a shard's hand-overs to `roster`; after
+/// it has failed, it is not called again.
 fn signed_records(
     records: &[HexBytes],
     hash: Digest,
@@ -101,7 +126,8 @@ fn signed_records(
     let records: Vec<SignedRecord> = records.iter().take(PAGE_MAX).filter_map(decode).collect();
     let check = |signed: &SignedRecord| signed.check(hash, roster, true);
     // Their seats may have got new keys since genesis.
-    let unknown = records.iter().filter(|signed| matches!(check(signed), Err(RecordError::Signature(_))));
+    let unknown =
+        records.iter().filter(|signed| matches!(check(signed), Err(RecordError::Signature(_))));
     let shards: BTreeSet<ShardAddress> = unknown.map(|signed| signed.record.node.shard).collect();
     shards.into_iter().try_for_each(learn_seats);
     records.into_iter().filter(|signed| check(signed).is_ok()).map(|signed| signed.record).collect()
@@ -113,7 +139,9 @@ fn choose(mut records: Vec<AddressRecord>, shard: ShardAddress) -> Vec<PeerAddr>
         records.retain(|record| record.is_plain(false));
     }
     // The newest record of each replica, and all shards in turn.
-    records.sort_by_key(|record| (record.node.shard != shard, record.node.replica, record.node, !record.sequence));
+    records.sort_by_key(|record| {
+        (record.node.shard != shard, record.node.replica, record.node, !record.sequence)
+    });
     records.dedup_by_key(|record| record.node);
     let addresses = |record: &AddressRecord| {
         let peer = record.peer();
@@ -142,7 +170,11 @@ mod tests {
         let (ours, theirs) = (network(1), network(2));
         let told = |hash: Digest, file: Option<&[u8]>| {
             let example = serde_json::from_value(GenesisReply::example()).unwrap();
-            let reply = GenesisReply { hash: hash.into(), file: file.map(|file| HexBytes(file.to_vec())), ..example };
+            let reply = GenesisReply {
+                hash: hash.into(),
+                file: file.map(|file| HexBytes(file.to_vec())),
+                ..example
+            };
             genesis("URL", Ok(reply), ours.hash, None, None)
                 .map(|found| found.file)
                 .map_err(|error| format!("{error:#}"))
@@ -150,7 +182,12 @@ mod tests {
         assert_eq!(told(ours.hash, Some(&ours.file)).as_ref(), Ok(&ours.file));
         for (claim, words) in [(theirs.hash, "another network"), (ours.hash, "false genesis")] {
             let error = told(claim, Some(&theirs.file)).unwrap_err();
-            assert!([words, &ours.hash.to_hex(), &theirs.hash.to_hex()].iter().all(|w| error.contains(w)), "{error}");
+            assert!(
+                [words, &ours.hash.to_hex(), &theirs.hash.to_hex()]
+                    .iter()
+                    .all(|w| error.contains(w)),
+                "{error}"
+            );
         }
         assert!(told(ours.hash, Some(b"junk")).unwrap_err().contains("no genesis file"));
         assert!(told(ours.hash, None).unwrap_err().contains("--genesis FILE"));
@@ -158,7 +195,8 @@ mod tests {
 
     #[test]
     fn an_endpoint_of_another_network_stops_only_the_first_start() {
-        let (hash, foreign) = (network(1).hash, || Ok(serde_json::from_value(GenesisReply::example()).unwrap()));
+        let (hash, foreign) =
+            (network(1).hash, || Ok(serde_json::from_value(GenesisReply::example()).unwrap()));
         assert!(genesis("URL", foreign(), hash, None, Some(network(1))).is_err());
         assert_eq!(genesis("URL", foreign(), hash, Some(network(1)), None).unwrap().hash, hash);
     }
@@ -168,7 +206,12 @@ mod tests {
         let (ours, nodes) = (network(1), Shape::new(1, 3, 1, 500).nodes());
         let record = |node: NodeId, seed: u64, sequence: u64, addr: &str| {
             let secrets = ReplicaSecrets::development(seed, node);
-            let record = AddressRecord::new(node, secrets.peer_id().unwrap(), sequence, &[addr.parse().unwrap()]);
+            let record = AddressRecord::new(
+                node,
+                secrets.peer_id().unwrap(),
+                sequence,
+                &[addr.parse().unwrap()],
+            );
             HexBytes(record.sign(ours.hash, &secrets).to_bytes())
         };
         let records = [
@@ -185,7 +228,8 @@ mod tests {
             Some(())
         };
         let signed = signed_records(&records, ours.hash, &Roster::new(&ours.network), learn_seats);
-        let chosen: Vec<String> = choose(signed, ShardAddress::ROOT).iter().map(|at| at.addr.to_string()).collect();
+        let chosen: Vec<String> =
+            choose(signed, ShardAddress::ROOT).iter().map(|at| at.addr.to_string()).collect();
         assert_eq!((chosen, asked.get()), (vec!["/ip4/192.0.2.2/tcp/1".to_owned()], 1));
     }
 }

@@ -1,4 +1,5 @@
-//! Reports on standard error how far a joining node is: a bar on a terminal, and otherwise a line now and then.
+//! Reports on standard error how far a joining node is: a bar on a terminal, and otherwise a line
+//! now and then.
 
 use smt_api::schema::Readiness;
 use smt_base::output::{duration, overwrite, say};
@@ -30,12 +31,19 @@ pub(super) struct Progress {
 impl Progress {
     pub(super) fn new(bootnodes: &[String]) -> Progress {
         let advice = format!(
-            "smt-node: too few replicas answer; still trying. They may not have started yet, a closed network may not admit this node, or a firewall may block outgoing \
+            "smt-node: too few replicas answer; still trying. They may not have started yet, a \
+             closed network may not admit this node, or a firewall may block outgoing \
              connections. Bootnodes: {}",
             if bootnodes.is_empty() { "none".to_owned() } else { bootnodes.join(", ") }
         );
         let is_terminal = io::stderr().is_terminal();
-        Progress { started: Instant::now(), is_terminal, shown: None, advice: Some(advice), is_done: false }
+        Progress {
+            started: Instant::now(),
+            is_terminal,
+            shown: None,
+            advice: Some(advice),
+            is_done: false,
+        }
     }
 
     /// Reports the node's state, until it has been ready once.
@@ -48,7 +56,8 @@ impl Progress {
             let (shard, took) = (member.replica().node().shard, duration(self.started.elapsed()));
             self.is_done = true;
             return self.keep(&format!(
-                "smt-node: joined in {took}: shard {shard} is verified up to epoch {}. Leave this running; Ctrl-C stops it",
+                "smt-node: joined in {took}: shard {shard} is verified up to epoch {}. Leave this \
+                 running; Ctrl-C stops it",
                 status.epoch
             ));
         }
@@ -71,8 +80,9 @@ impl Progress {
     }
 
     fn show(&mut self, line: String) {
-        let is_due =
-            |(shown, at): &(String, Instant)| *shown != line && (self.is_terminal || at.elapsed() >= LOG_PAUSE);
+        let is_due = |(shown, at): &(String, Instant)| {
+            *shown != line && (self.is_terminal || at.elapsed() >= LOG_PAUSE)
+        };
         if !self.shown.as_ref().is_none_or(is_due) {
             return;
         }

@@ -16,7 +16,8 @@ use smt_types::address::Hrp;
 use smt_types::genesis::{MAX_GENESIS_BYTES, VERIFYING_KEY_BYTES, VerifyingKeys};
 use smt_types::{Address, Digest, NetworkId, NetworkKind};
 use smt_verify::{
-    Account, AuditError, LinkError, MaxGap, ObjectEntry, Payment, ProofFile, Refused, Shown, Turnover, Verified,
+    Account, AuditError, LinkError, MaxGap, ObjectEntry, Payment, ProofFile, Refused, Shown,
+    Turnover, Verified,
 };
 use smt_wallet::network::Network;
 use std::path::{Path, PathBuf};
@@ -40,10 +41,12 @@ pub struct LightCommand {
 enum Action {
     /// Check a proof file against a genesis hash, offline
     Verify(Verify),
-    /// Fetch a node's newest proof, on request with an account, a payment or a value in a shared object
+    /// Fetch a node's newest proof, on request with an account, a payment or a value in a shared
+    /// object
     Fetch(Fetch),
-    /// Check that an account has lost no more between two proofs than it has paid. Works offline with two files of the account and
-    /// one of each payment that it has made. Fetch the later file --after the earlier one, and the payments --after the later one
+    /// Check that an account has lost no more between two proofs than it has paid. Works offline
+    /// with two files of the account and one of each payment that it has made. Fetch the later file
+    /// --after the earlier one, and the payments --after the later one
     Audit(Audit),
     /// Convert a proof to proof.json, public.json and verification_key.json for snarkjs
     Export(Export),
@@ -54,8 +57,9 @@ struct Verify {
     /// The proof file
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Also demand that the file continues this earlier file of the same shard: no payment or operation of the earlier state is missing,
-    /// and the committee descends from the earlier one. Fetch the file with the same flag
+    /// Also demand that the file continues this earlier file of the same shard: no payment or
+    /// operation of the earlier state is missing, and the committee descends from the earlier one.
+    /// Fetch the file with the same flag
     #[arg(long, value_name = "OLD")]
     after: Option<PathBuf>,
     /// The genesis hash, from a source you trust [default: that of the chosen network]
@@ -71,11 +75,13 @@ struct Verify {
 
 #[derive(Debug, Args)]
 struct Audit {
-    /// The account's earlier and later proof files and those of the payments that it has made in between, in any order
+    /// The account's earlier and later proof files and those of the payments that it has made in
+    /// between, in any order
     #[arg(value_name = "FILE", num_args = 2..)]
     files: Vec<PathBuf>,
-    /// The network's genesis file, which names the fee of each payment. It may come from anybody: it is checked against the
-    /// genesis hash. Needed only with --key or --development: without it, fees then count as lost money
+    /// The network's genesis file, which names the fee of each payment. It may come from anybody:
+    /// it is checked against the genesis hash. Needed only with --key or --development: without it,
+    /// fees then count as lost money
     #[arg(long, value_name = "FILE")]
     genesis_file: Option<PathBuf>,
     /// The genesis hash, from a source you trust [default: that of the chosen network]
@@ -91,8 +97,9 @@ struct Audit {
 
 #[derive(Debug, Args)]
 struct Gap {
-    /// Accept a file whose shard's header is up to this much newer than the proof's oldest header, such as 10m. The sums of money are
-    /// only as recent as the oldest header [default: 60s, or 30m above nine shards; at least ten epochs of a pinned network]
+    /// Accept a file whose shard's header is up to this much newer than the proof's oldest header,
+    /// such as 10m. The sums of money are only as recent as the oldest header [default: 60s, or 30m
+    /// above nine shards; at least ten epochs of a pinned network]
     #[arg(long, value_name = "DURATION|any", value_parser = parse_gap)]
     max_gap: Option<MaxGap>,
 }
@@ -101,7 +108,8 @@ fn parse_gap(text: &str) -> Result<MaxGap, humantime::DurationError> {
     if text == "any" {
         return Ok(MaxGap::ANY);
     }
-    Ok(u64::try_from(humantime::parse_duration(text)?.as_micros()).map_or(MaxGap::ANY, MaxGap::Micros))
+    Ok(u64::try_from(humantime::parse_duration(text)?.as_micros())
+        .map_or(MaxGap::ANY, MaxGap::Micros))
 }
 
 #[derive(Debug, Args)]
@@ -121,7 +129,8 @@ struct Export {
 #[derive(Debug, Args)]
 #[group(multiple = false)]
 struct Kind {
-    /// The network's light.key. It may come from anybody: it is checked against the genesis hash [default: the chosen network's key]
+    /// The network's light.key. It may come from anybody: it is checked against the genesis hash
+    /// [default: the chosen network's key]
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
     /// Accept proofs of a development network without its own key. INSECURE: anybody can forge them
@@ -152,7 +161,8 @@ impl LightCommand {
 
 /// Reads a network's own verifying keys.
 fn light_key(file: &Path) -> Result<LightKey, Failure> {
-    let bytes = durable::read(file, 2 * VERIFYING_KEY_BYTES).map_err(|error| Failure::file(file, &error))?;
+    let bytes = durable::read(file, 2 * VERIFYING_KEY_BYTES)
+        .map_err(|error| Failure::file(file, &error))?;
     let other = || refused(format!("{}: this is no light.key of smt-node genesis", file.display()));
     LightKey::checked(&VerifyingKeys::split(&bytes).ok_or_else(other)?).map_err(refused)
 }
@@ -161,14 +171,26 @@ fn light_key(file: &Path) -> Result<LightKey, Failure> {
 type Key = Option<LightKey>;
 
 impl Kind {
-    /// The key that the flags name. Without them, the key of a network that the wallet has pinned, and that network.
-    fn key(&self, choice: &Choice, genesis: Option<Digest>) -> Result<(Key, Option<Network>), Failure> {
+    /// The key that the flags name. Without them, the key of a network that the wallet has pinned,
+    /// and that network.
+    fn key(
+        &self,
+        choice: &Choice,
+        genesis: Option<Digest>,
+    ) -> Result<(Key, Option<Network>), Failure> {
         if self.key.is_some() || self.development {
             return Ok((self.key.as_deref().map(light_key).transpose()?, None));
         }
-        let network =
-            choice.pinned(genesis, "without a network, give the genesis hash and --key FILE or --development")?;
-        let key = network.genesis().verifying_keys().map(LightKey::checked).transpose().map_err(refused)?;
+        let network = choice.pinned(
+            genesis,
+            "without a network, give the genesis hash and --key FILE or --development",
+        )?;
+        let key = network
+            .genesis()
+            .verifying_keys()
+            .map(LightKey::checked)
+            .transpose()
+            .map_err(refused)?;
         if key.is_none() && !network.genesis().is_development() {
             return Err(refused("this network has no proofs: its genesis has no verifying key"));
         }
@@ -186,12 +208,23 @@ struct Checker {
 }
 
 impl Checker {
-    fn new(choice: &Choice, genesis: Option<Digest>, kind: &Kind, gap: &Gap) -> Result<Checker, Failure> {
+    fn new(
+        choice: &Choice,
+        genesis: Option<Digest>,
+        kind: &Kind,
+        gap: &Gap,
+    ) -> Result<Checker, Failure> {
         let (key, network) = kind.key(choice, genesis)?;
-        let no_hash = || Failure::text(Exit::Usage, "no_genesis", "--key and --development need --genesis HASH");
+        let no_hash = || {
+            Failure::text(Exit::Usage, "no_genesis", "--key and --development need --genesis HASH")
+        };
         let epoch_ms = network.as_ref().map_or(0, |network| network.genesis().epoch_ms);
         Ok(Checker {
-            genesis: network.as_ref().map(|network| network.hash()).or(genesis).ok_or_else(no_hash)?,
+            genesis: network
+                .as_ref()
+                .map(|network| network.hash())
+                .or(genesis)
+                .ok_or_else(no_hash)?,
             key,
             fee: network.map(|network| network.fee().0),
             max_gap: gap.max_gap.unwrap_or(MaxGap::Usual { epoch_ms }),
@@ -205,9 +238,10 @@ impl Checker {
         };
         verified.map_err(|error| match error {
             Refused::Gap { time_us, oldest_us, max_us } => format!(
-                "the header of the file's shard ({}) is more than {} newer than the proof's oldest header ({}), and the sums of \
-                 money are only as recent as that. Another shard may have stopped, or the prover has kept an old header. Fetch a \
-                 newer file, or allow the gap with --max-gap DURATION or --max-gap any",
+                "the header of the file's shard ({}) is more than {} newer than the proof's \
+                 oldest header ({}), and the sums of money are only as recent as that. Another \
+                 shard may have stopped, or the prover has kept an old header. Fetch a newer \
+                 file, or allow the gap with --max-gap DURATION or --max-gap any",
                 Date::of(time_us).text,
                 duration(Duration::from_micros(max_us)),
                 Date::of(oldest_us).text
@@ -218,7 +252,9 @@ impl Checker {
 
     /// Checks a file that must have a path. Also returns the time of its proof's oldest header.
     fn path(&self, file: &Path) -> Result<(smt_verify::Path, u64), Failure> {
-        let verified = self.verify(&read(file)?).map_err(|error| refused(format!("{}: {error}", file.display())))?;
+        let verified = self
+            .verify(&read(file)?)
+            .map_err(|error| refused(format!("{}: {error}", file.display())))?;
         Ok((path_of(file, verified.path)?, verified.state.oldest_us))
     }
 
@@ -244,8 +280,13 @@ impl Checker {
                 let address = self.address(path, address);
                 let (balance, next_seq) = entry.unwrap_or_default();
                 let human = match entry {
-                    Some(_) => format!("{address} has {balance}, next seq {next_seq}, in epoch {epoch} of its shard"),
-                    None => format!("{address} had received no payment by epoch {epoch} of its shard"),
+                    Some(_) => format!(
+                        "{address} has {balance}, next seq {next_seq}, in epoch {epoch} of its \
+                         shard"
+                    ),
+                    None => {
+                        format!("{address} had received no payment by epoch {epoch} of its shard")
+                    }
                 };
                 let json = json!({
                     "address": address, "epoch": epoch.to_string(), "exists": entry.is_some(),
@@ -257,7 +298,8 @@ impl Checker {
                 let [payer, payee] = [payer, payee].map(|address| self.address(path, address));
                 let id = Digest(*id).to_hex();
                 let human = format!(
-                    "payment {id}: {payer} paid {amount} to {payee} with seq {seq}; in the cut of epoch {epoch} of the payer's shard"
+                    "payment {id}: {payer} paid {amount} to {payee} with seq {seq}; in the cut of \
+                     epoch {epoch} of the payer's shard"
                 );
                 let json = json!({
                     "id": id, "payer": payer, "seq": seq.to_string(), "payee": payee, "amount": amount.to_string(),
@@ -269,9 +311,16 @@ impl Checker {
                 let object = self.address(path, object);
                 let human = match value {
                     Some(value) => {
-                        format!("object {object} had {} under {} in epoch {epoch} of its shard", text(value), text(key))
+                        format!(
+                            "object {object} had {} under {} in epoch {epoch} of its shard",
+                            text(value),
+                            text(key)
+                        )
                     }
-                    None => format!("object {object} had nothing under {} in epoch {epoch} of its shard", text(key)),
+                    None => format!(
+                        "object {object} had nothing under {} in epoch {epoch} of its shard",
+                        text(key)
+                    ),
                 };
                 let json = json!({
                     "object": object, "epoch": epoch.to_string(), "key": hex::encode(key),
@@ -303,7 +352,10 @@ fn verify(choice: &Choice, flags: &Verify) -> Result<Report, Failure> {
     let Verified { state, time_us, path } = checker.verify(&bytes).map_err(refused)?;
     let warning = age_warning(time_us, state.oldest_us);
     let mut lines = vec![format!("verified: a state of genesis {}", checker.genesis)];
-    lines.extend(path.as_ref().map(|path| format!("epoch {}: {}", path.header.epoch, Date::of(time_us).text)));
+    lines.extend(
+        path.as_ref()
+            .map(|path| format!("epoch {}: {}", path.header.epoch, Date::of(time_us).text)),
+    );
     lines.push(format!("the oldest header: {}", Date::of(state.oldest_us).text));
     lines.push(format!("supply {}, global root {}", state.supply, Digest(state.global_root)));
     let mut json = json!({
@@ -327,7 +379,11 @@ fn verify(choice: &Choice, flags: &Verify) -> Result<Report, Failure> {
         let unlinked = |error| refused(format!("{name} does not continue {old}: {error}"));
         path_of(&flags.file, path)?.follows(&earlier).map_err(unlinked)?;
         let epoch = earlier.header.epoch;
-        add(format!("continues {old}, of epoch {epoch}"), "after", json!({ "epoch": epoch.to_string() }));
+        add(
+            format!("continues {old}, of epoch {epoch}"),
+            "after",
+            json!({ "epoch": epoch.to_string() }),
+        );
     }
     lines.extend(warning.map(str::to_owned));
     Ok(trusting(checker.trust(), lines.join("\n"), json))
@@ -352,7 +408,9 @@ impl Date {
         if time_us == 0 {
             return Date { text: "at genesis".to_owned(), warning: Some(old) };
         }
-        let at = UNIX_EPOCH.checked_add(Duration::from_micros(time_us.min(DATE_US_MAX))).unwrap_or(UNIX_EPOCH);
+        let at = UNIX_EPOCH
+            .checked_add(Duration::from_micros(time_us.min(DATE_US_MAX)))
+            .unwrap_or(UNIX_EPOCH);
         let date = humantime::format_rfc3339_seconds(at);
         match SystemTime::now().duration_since(at) {
             Ok(age) => Date {
@@ -360,7 +418,10 @@ impl Date {
                 warning: (age.as_secs() >= OLD_S).then_some(old),
             },
             Err(ahead) => Date {
-                text: format!("{date}, {} ahead of this machine's clock", duration(ahead.duration())),
+                text: format!(
+                    "{date}, {} ahead of this machine's clock",
+                    duration(ahead.duration())
+                ),
                 warning: None,
             },
         }
@@ -376,7 +437,10 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
             Shown::Account(account) => accounts.push((account, path, oldest_us)),
             Shown::Payment(payment) => payments.push((payment, file, path)),
             Shown::Object(_) => {
-                return Err(refused(format!("{} proves neither an account nor a payment", file.display())));
+                return Err(refused(format!(
+                    "{} proves neither an account nor a payment",
+                    file.display()
+                )));
             }
         }
     }
@@ -387,17 +451,26 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
     for (payment, file, path) in &payments {
         let (name, seq) = (file.display(), payment.seq);
         if payment.payer != after.0.address {
-            return Err(refused(format!("{name} shows a payment that this account has not made; leave it out")));
+            return Err(refused(format!(
+                "{name} shows a payment that this account has not made; leave it out"
+            )));
         }
         if let Err(LinkError::Missing(_) | LinkError::Older { .. }) = path.follows(&after.1) {
             let advice = "fetch it again with --after and that file";
-            return Err(refused(format!("{name}, of seq {seq}, is not linked to the account's later file; {advice}")));
+            return Err(refused(format!(
+                "{name}, of seq {seq}, is not linked to the account's later file; {advice}"
+            )));
         }
     }
     payments.sort_by_key(|(payment, ..)| payment.seq);
     payments.dedup_by(|(one, _, path), (other, ..)| one == other && path.follows(&after.1).is_ok());
     let payments: Vec<_> = payments.into_iter().map(|(.., path)| path).collect();
-    let fee = flags.genesis_file.as_deref().map(|file| fee_of(file, checker.genesis)).transpose()?.or(checker.fee);
+    let fee = flags
+        .genesis_file
+        .as_deref()
+        .map(|file| fee_of(file, checker.genesis))
+        .transpose()?
+        .or(checker.fee);
     let explained = |error| match error {
         AuditError::Balance if fee.is_none() => {
             refused(format!("{error}. If the network charges fees, add --genesis-file"))
@@ -422,7 +495,8 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
         format!("verified: {address} had {start}"),
         format!("and {end}:"),
         format!(
-            "it paid {paid} in {count} of its own payments{in_fees}, so it must have received {received}; no file shows from whom"
+            "it paid {paid} in {count} of its own payments{in_fees}, so it must have received \
+             {received}; no file shows from whom"
         ),
     ];
     lines.extend(warning.map(str::to_owned));
@@ -436,7 +510,8 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
 
 /// The fee that the genesis with this hash names.
 fn fee_of(file: &Path, hash: Digest) -> Result<u64, Failure> {
-    let bytes = durable::read(file, MAX_GENESIS_BYTES).map_err(|error| Failure::file(file, &error))?;
+    let bytes =
+        durable::read(file, MAX_GENESIS_BYTES).map_err(|error| Failure::file(file, &error))?;
     Ok(smt_wallet::network::read_genesis(&bytes, Some(hash))?.0.limits.fee().0)
 }
 
@@ -449,18 +524,22 @@ fn export(choice: &Choice, flags: &Export) -> Result<Report, Failure> {
         Some(key) => (key.hash.as_bytes() == keys).then(|| (*key.bytes.top(), key.trust)),
         None => smt_verify::top_circuit(keys).map(|circuit| (*circuit.key, Trust::Everybody)),
     };
-    let (key, trust) =
-        top.ok_or_else(|| refused("the proof needs another key: use --key with the network's light.key"))?;
+    let (key, trust) = top.ok_or_else(|| {
+        refused("the proof needs another key: use --key with the network's light.key")
+    })?;
     let proof = ark_groth16::Proof::deserialize_compressed(proven.proof.as_slice());
-    let (proof, claim) = proof.ok().zip(proven.claim().ok()).ok_or_else(|| refused("this is no proof file"))?;
+    let (proof, claim) =
+        proof.ok().zip(proven.claim().ok()).ok_or_else(|| refused("this is no proof file"))?;
     let key = ark_groth16::VerifyingKey::deserialize_compressed(key.as_slice()).map_err(refused)?;
     durable::make_dir(&flags.out).map_err(|error| Failure::file(&flags.out, &error))?;
     for (name, value) in snarkjs::files(&proof, claim, &key) {
         let file = flags.out.join(name);
-        durable::replace(&file, value.to_string().as_bytes()).map_err(|error| Failure::file(&file, &error))?;
+        durable::replace(&file, value.to_string().as_bytes())
+            .map_err(|error| Failure::file(&file, &error))?;
     }
     let human = format!(
-        "written to {0}; check with: snarkjs groth16 verify {0}/verification_key.json {0}/public.json {0}/proof.json",
+        "written to {0}; check with: snarkjs groth16 verify {0}/verification_key.json \
+         {0}/public.json {0}/proof.json",
         flags.out.display()
     );
     Ok(trusting(trust, human, json!({ "out": flags.out.display().to_string() })))

@@ -1,4 +1,5 @@
-//! `smt-node light fetch`: assembles a proof file from a node's answers. It trusts them; `light verify` does not.
+//! `smt-node light fetch`: assembles a proof file from a node's answers. It trusts them;
+//! `light verify` does not.
 
 use super::file::{path_of, read, refused};
 use crate::object::cli::Signer;
@@ -32,11 +33,12 @@ pub(super) struct Fetch {
     /// The key of that value, a text
     #[arg(long, value_name = "TEXT", requires = "object", group = "entry")]
     key: Option<String>,
-    /// The key of that value in hex, as `object state --json` lists it for a program's fields and rows
+    /// The key of that value in hex, as `object state --json` lists it for a program's fields and
+    /// rows
     #[arg(long, value_name = "HEX", requires = "object", group = "entry", value_parser = |text: &str| hex::decode(text).map(HexBytes))]
     key_hex: Option<HexBytes>,
-    /// Include a link to this earlier file of the same shard, for `light verify --after` and `light audit`. By default, fetch the
-    /// account, payment or value that it shows
+    /// Include a link to this earlier file of the same shard, for `light verify --after` and
+    /// `light audit`. By default, fetch the account, payment or value that it shows
     #[arg(long, value_name = "OLD")]
     after: Option<PathBuf>,
     /// File to write
@@ -68,9 +70,15 @@ fn prefix(client: &Client) -> Result<Hrp, Failure> {
 }
 
 impl Subject {
-    fn of_flags(choice: &Choice, flags: &Fetch, client: &Client) -> Result<Option<Subject>, Failure> {
-        let value =
-            flags.object.clone().zip(flags.key.clone().map(|key| key.into_bytes().into()).or(flags.key_hex.clone()));
+    fn of_flags(
+        choice: &Choice,
+        flags: &Fetch,
+        client: &Client,
+    ) -> Result<Option<Subject>, Failure> {
+        let value = flags
+            .object
+            .clone()
+            .zip(flags.key.clone().map(|key| key.into_bytes().into()).or(flags.key_hex.clone()));
         let value = value.map(|(object, key)| ObjectProofQuery { object: object.into(), key });
         let account = match &flags.account {
             Some(name) if Address::parse(name).is_err() => {
@@ -86,7 +94,9 @@ impl Subject {
     fn of_file(shown: &Shown, client: &Client) -> Result<Subject, Failure> {
         let hrp = prefix(client)?;
         Ok(match shown {
-            Shown::Account(account) => Subject::Account(address_text(&Address(account.address), hrp)),
+            Shown::Account(account) => {
+                Subject::Account(address_text(&Address(account.address), hrp))
+            }
             Shown::Payment(payment) => Subject::Payment(Hex32(payment.id)),
             Shown::Object(entry) => Subject::Value(ObjectProofQuery {
                 object: address_text(&Address(entry.object), hrp),
@@ -104,17 +114,34 @@ impl Subject {
             Subject::Payment(id) => {
                 client.call::<methods::GetPaymentProof>(&ById { id }).map(|reply| Some(reply.light))
             }
-            Subject::Value(query) => client.call::<methods::GetObjectProof>(&query).map(|reply| reply.light),
+            Subject::Value(query) => {
+                client.call::<methods::GetObjectProof>(&query).map(|reply| reply.light)
+            }
         };
-        let none = || Failure::text(Exit::Unfinished, "not_yet", "the node cannot prove this yet; try again later");
+        let none = || {
+            Failure::text(
+                Exit::Unfinished,
+                "not_yet",
+                "the node cannot prove this yet; try again later",
+            )
+        };
         Ok(light.map_err(failed)?.ok_or_else(none)?.0)
     }
 }
 
-pub(super) fn fetch(choice: &Choice, rpc: Option<String>, flags: &Fetch) -> Result<Report, Failure> {
+pub(super) fn fetch(
+    choice: &Choice,
+    rpc: Option<String>,
+    flags: &Fetch,
+) -> Result<Report, Failure> {
     let earlier = flags.after.as_deref().map(earlier).transpose()?;
-    if flags.after.as_ref().is_some_and(|after| after.canonicalize().ok() == flags.out.canonicalize().ok()) {
-        let text = "--out names the earlier file, which is needed to verify the link; write to another file";
+    if flags
+        .after
+        .as_ref()
+        .is_some_and(|after| after.canonicalize().ok() == flags.out.canonicalize().ok())
+    {
+        let text = "--out names the earlier file, which is needed to verify the link; write to \
+                    another file";
         return Err(Failure::text(Exit::Failed, "not_fetched", text));
     }
     let client = Client::new(choice.remote(rpc)?.url()?);
@@ -136,8 +163,14 @@ pub(super) fn fetch(choice: &Choice, rpc: Option<String>, flags: &Fetch) -> Resu
     let (state, path) = split(&bytes).map_err(invalid)?;
     if let Some(earlier) = earlier {
         let later = smt_verify::verify_path(path, &state.global_root).map_err(invalid)?;
-        bytes.splice(PROOF_FILE_BYTES..PROOF_FILE_BYTES, link(&client, &earlier.header, &later.header)?);
-        drop(smt_verify::verify_path(split(&bytes).map_err(invalid)?.1, &state.global_root).map_err(invalid)?);
+        bytes.splice(
+            PROOF_FILE_BYTES..PROOF_FILE_BYTES,
+            link(&client, &earlier.header, &later.header)?,
+        );
+        drop(
+            smt_verify::verify_path(split(&bytes).map_err(invalid)?.1, &state.global_root)
+                .map_err(invalid)?,
+        );
     }
     durable::replace(&flags.out, &bytes).map_err(|error| Failure::file(&flags.out, &error))?;
     let human = format!(
@@ -160,24 +193,28 @@ fn split(file: &[u8]) -> Result<(State, &[u8]), smt_verify::Malformed> {
 /// The path of the file that `--after` names. Its proof is not checked.
 fn earlier(file: &Path) -> Result<smt_verify::Path, Failure> {
     let bytes = read(file)?;
-    let (state, path) = split(&bytes).map_err(|error| refused(format!("{} is {error}", file.display())))?;
+    let (state, path) =
+        split(&bytes).map_err(|error| refused(format!("{} is {error}", file.display())))?;
     path_of(file, smt_verify::verify_path(path, &state.global_root).ok())
 }
 
 /// The link between two headers.
 fn link(client: &Client, earlier: &Header, later: &Header) -> Result<Vec<u8>, Failure> {
     if !earlier.is_of_same_shard(later) {
-        let text = "the earlier file is about another shard or network; only states of one shard can be linked";
+        let text = "the earlier file is about another shard or network; only states of one shard \
+                    can be linked";
         return Err(Failure::text(Exit::Failed, "not_fetched", text));
     }
     let (from, to) = (earlier.epoch, later.epoch);
     if to < from {
         let text = format!(
-            "the node's proof has epoch {to} of the shard, and the earlier file has epoch {from}; try again later"
+            "the node's proof has epoch {to} of the shard, and the earlier file has epoch {from}; \
+             try again later"
         );
         return Err(Failure::text(Exit::Unfinished, "not_yet", text));
     }
-    let shard = ShardAddress::new(later.level, later.index).ok_or_else(|| invalid("no such shard"))?;
+    let shard =
+        ShardAddress::new(later.level, later.index).ok_or_else(|| invalid("no such shard"))?;
     let query = LinkQuery { shard: shard.into(), from: Decimal(from), to: Decimal(to) };
     Ok(client.call::<methods::GetLink>(&query).map_err(failed)?.link.0)
 }

@@ -14,7 +14,11 @@ fn g2(point: &G2Affine) -> Value {
 }
 
 /// `proof.json`, `public.json` and `verification_key.json`.
-pub(super) fn files(proof: &Proof<Bn254>, claim: Fr, key: &VerifyingKey<Bn254>) -> [(&'static str, Value); 3] {
+pub(super) fn files(
+    proof: &Proof<Bn254>,
+    claim: Fr,
+    key: &VerifyingKey<Bn254>,
+) -> [(&'static str, Value); 3] {
     let proof = json!({
         "pi_a": g1(&proof.a), "pi_b": g2(&proof.b), "pi_c": g1(&proof.c),
         "protocol": "groth16", "curve": "bn128",
@@ -25,5 +29,9 @@ pub(super) fn files(proof: &Proof<Bn254>, claim: Fr, key: &VerifyingKey<Bn254>) 
         "vk_gamma_2": g2(&key.gamma_g2), "vk_delta_2": g2(&key.delta_g2),
         "IC": key.gamma_abc_g1.iter().map(g1).collect::<Vec<_>>(),
     });
-    [("proof.json", proof), ("public.json", json!([claim.to_string()])), ("verification_key.json", key)]
+    [
+        ("proof.json", proof),
+        ("public.json", json!([claim.to_string()])),
+        ("verification_key.json", key),
+    ]
 }

@@ -5,12 +5,17 @@ use smt_compile::Trace;
 use smt_ledger::objects::Description;
 use std::path::Path;
 
-/// The module of the program in `folder`, and its description. Prints the compiler's messages and our warnings.
+/// The module of the program in `folder`, and its description. Prints the compiler's messages and
+/// our warnings.
 pub(super) fn described(folder: &Path) -> Result<(Vec<u8>, Description), Failure> {
     described_with_trace(folder, &mut Trace::default())
 }
 
 /// Does the same as [`described`], and updates `trace`.
-pub(super) fn described_with_trace(folder: &Path, trace: &mut Trace) -> Result<(Vec<u8>, Description), Failure> {
-    smt_compile::module(folder, trace, say).map_err(|failure| Failure::text(Exit::Failed, &failure.kind, failure.text))
+pub(super) fn described_with_trace(
+    folder: &Path,
+    trace: &mut Trace,
+) -> Result<(Vec<u8>, Description), Failure> {
+    smt_compile::module(folder, trace, say)
+        .map_err(|failure| Failure::text(Exit::Failed, &failure.kind, failure.text))
 }

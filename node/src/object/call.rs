@@ -1,4 +1,5 @@
-//! `object call`: lists what an object offers, reads a getter, or calls or simulates a mutator, with or without money.
+//! `object call`: lists what an object offers, reads a getter, or calls or simulates a mutator,
+//! with or without money.
 
 use super::cli::Call;
 use super::operate::Signing;
@@ -40,23 +41,35 @@ pub(super) fn run(
         if !method.payable {
             return Err(usage(format!("{} takes no money: leave out --pay", method.name)));
         }
-        let too_long = || usage(format!("the arguments of a call with money have at most {MAX_SENT_BYTES} bytes"));
+        let too_long = || {
+            usage(format!("the arguments of a call with money have at most {MAX_SENT_BYTES} bytes"))
+        };
         let memo = call_memo(method.id, &arguments).ok_or_else(too_long)?.to_vec();
         let (idempotency_key, again) = (flags.once.idempotency_key.clone(), flags.once.again);
         let idempotency_period = std::time::Duration::from_secs(flags.once.idempotency_period);
-        let request =
-            Request { idempotency_key, idempotency_period, again, ..Request::new(object.address, amount, memo) };
+        let request = Request {
+            idempotency_key,
+            idempotency_period,
+            again,
+            ..Request::new(object.address, amount, memo)
+        };
         return call_paying(session, &key()?, method, &request, patience);
     }
     if flags.once.idempotency_key.is_some() || flags.once.again {
-        return Err(usage("--idempotency-key and --again are for calls with money: add --pay AMOUNT"));
+        return Err(usage(
+            "--idempotency-key and --again are for calls with money: add --pay AMOUNT",
+        ));
     }
     if method.kind == MethodKind::Getter && flags.simulate {
-        return Err(usage(format!("{} only reads, which costs no gas: leave out --simulate", method.name)));
+        return Err(usage(format!(
+            "{} only reads, which costs no gas: leave out --simulate",
+            method.name
+        )));
     }
     if method.kind == MethodKind::Getter {
-        let answer = session
-            .reading(&flags.signer, |session| session.ask(&object, method, arguments.clone(), flags.confirmed))?;
+        let answer = session.reading(&flags.signer, |session| {
+            session.ask(&object, method, arguments.clone(), flags.confirmed)
+        })?;
         return Ok(Report::new(text(&method.returns, &answer), json!({ "answer": answer })));
     }
     let mut signer = key()?;
@@ -73,7 +86,8 @@ pub(super) fn run(
     if pays_itself && session.prices().is_some() {
         session.check_shard(&object.address)?;
     }
-    let effect = if is_registry { confirm_registry_call(session, &signer, method.id, flags)? } else { None };
+    let effect =
+        if is_registry { confirm_registry_call(session, &signer, method.id, flags)? } else { None };
     if pays_itself {
         provide_gas(session, &signer, (None, flags.yes))?;
         signer = signer.with_own_gas();
@@ -81,7 +95,8 @@ pub(super) fn run(
     signer.announce(&method.name);
     let operate = || signer.operate((object.address, method.id, &arguments), patience);
     let done = if is_sponsored {
-        noting_delay(flags.timeout, operate).map_err(|failure| gas::advise(session, &object.address, failure))?
+        noting_delay(flags.timeout, operate)
+            .map_err(|failure| gas::advise(session, &object.address, failure))?
     } else {
         operate()?
     };
@@ -90,12 +105,16 @@ pub(super) fn run(
     Ok(Report::new(effect.unwrap_or_else(|| text(&method.returns, &answer)), json))
 }
 
-/// Makes a call, and tells the user if it takes long, because the library waits for a rate in silence.
+/// Makes a call, and tells the user if it takes long, because the library waits for a rate in
+/// silence.
 fn noting_delay<T>(timeout: u32, call: impl FnOnce() -> T) -> T {
     let (_running, ended) = mpsc::channel::<()>();
     std::thread::spawn(move || {
         if ended.recv_timeout(SILENCE) == Err(RecvTimeoutError::Timeout) {
-            say(&format!("Waiting up to {timeout} s in all. The object's rate of gas for this caller may be used up."));
+            say(&format!(
+                "Waiting up to {timeout} s in all. The object's rate of gas for this caller may \
+                 be used up."
+            ));
         }
     });
     call()
@@ -109,16 +128,22 @@ fn simulate(
     warning: Option<String>,
 ) -> Result<Report, Failure> {
     warning.iter().for_each(|text| say(&format!("warning: {text}")));
-    let Simulation { answer, fuel, gas, price, .. } = signer.simulate((object.address, method.id, arguments))?;
+    let Simulation { answer, fuel, gas, price, .. } =
+        signer.simulate((object.address, method.id, arguments))?;
     let answer = answer.map_err(|error| {
         let text = format!("the call would fail: {}", error.message);
-        Failure::foreign(Exit::Failed, &error.kind, &text).with("refused", error.refused).with("gas", gas.to_string())
+        Failure::foreign(Exit::Failed, &error.kind, &text)
+            .with("refused", error.refused)
+            .with("gas", gas.to_string())
     })?;
     let answer = values::read(&method.returns, &answer, session.hrp);
     let human = [("fuel", fuel.to_string()), ("cost", gas::priced(session, gas))];
     let human = format!("answer   {}\n{}", text(&method.returns, &answer), gas::labelled(human));
     let [fuel, gas, price] = [fuel, gas, price].map(|number| number.to_string());
-    Ok(Report::new(human, json!({ "answer": answer, "fuel": fuel, "gas": gas, "price": price, "warning": warning })))
+    Ok(Report::new(
+        human,
+        json!({ "answer": answer, "fuel": fuel, "gas": gas, "price": price, "warning": warning }),
+    ))
 }
 
 /// Sends the call as a payment, through the wallet's journal, and prints the verified answer.
@@ -130,16 +155,22 @@ fn call_paying(
     patience: Duration,
 ) -> Result<Report, Failure> {
     let network = session.pinned()?;
-    let fee = if network.fee() > Amount::ZERO { format!(" and a fee of {}", network.fee()) } else { String::new() };
+    let fee = if network.fee() > Amount::ZERO {
+        format!(" and a fee of {}", network.fee())
+    } else {
+        String::new()
+    };
     signer.announce(&format!("{} and a payment of {}{fee}", method.name, request.amount));
-    let (mut report, answer) =
-        pay(network, &session.remote, &signer.key, request, patience).map_err(|mut failure| {
+    let (mut report, answer) = pay(network, &session.remote, &signer.key, request, patience)
+        .map_err(|mut failure| {
             let is_poor = [ErrorKind::InsufficientFunds, ErrorKind::UnknownAccount]
                 .iter()
                 .any(|kind| failure.kind == kind.word());
             if is_poor && failure.reported.is_none() {
                 let key = session.show(&signer.key.public().address());
-                failure.message.push_str(&format!("\nsend money to {key}, or sign with another key (--from NAME)"));
+                failure.message.push_str(&format!(
+                    "\nsend money to {key}, or sign with another key (--from NAME)"
+                ));
             }
             failure
         })?;
@@ -151,7 +182,8 @@ fn call_paying(
     Ok(report)
 }
 
-/// Asks before a call that cannot be undone, as the commands for these methods do. Returns what to print instead of the answer.
+/// Asks before a call that cannot be undone, as the commands for these methods do. Returns what to
+/// print instead of the answer.
 fn confirm_registry_call(
     session: &Session,
     signer: &Signing,
@@ -163,7 +195,13 @@ fn confirm_registry_call(
             storage::confirm_seal(session, signer, object, flags.yes).map(Some)
         }
         [object, owner] if method == RegistryMethod::HandOver as u32 => {
-            let confirmed = ownership::confirm_hand_over(session, signer, object, &session.parse(owner)?, flags.yes);
+            let confirmed = ownership::confirm_hand_over(
+                session,
+                signer,
+                object,
+                &session.parse(owner)?,
+                flags.yes,
+            );
             confirmed.map(|(_, effect)| Some(effect))
         }
         [object] if method == RegistryMethod::Remove as u32 => {
@@ -174,7 +212,13 @@ fn confirm_registry_call(
             let program = Digest::from_hex(&without_0x(program).to_ascii_lowercase());
             let program = program.ok_or_else(|| usage("a program is named by 64 hex digits"))?;
             let object = session.parse(object)?;
-            preview::confirm_upgrade(session, &object, &session.module(program, &object)?, flags.yes).map(|_| None)
+            preview::confirm_upgrade(
+                session,
+                &object,
+                &session.module(program, &object)?,
+                flags.yes,
+            )
+            .map(|_| None)
         }
         _ => Ok(None),
     }
@@ -195,7 +239,8 @@ fn define(of: &Type, lines: &mut Vec<String>) {
         Type::Choice { cases, .. } => Some(cases.iter().map(case).collect::<Vec<_>>().join(" | ")),
         _ => None,
     };
-    let line = body.map(|body| format!("  type    {of} = {body}")).filter(|line| !lines.contains(line));
+    let line =
+        body.map(|body| format!("  type    {of} = {body}")).filter(|line| !lines.contains(line));
     lines.extend(line);
     for part in of.parts() {
         define(part, lines);
@@ -216,23 +261,38 @@ fn offers(object: &Known) -> Report {
             MethodKind::Mutator | MethodKind::Reply => "changes",
             MethodKind::Init => "creates",
             MethodKind::Receiver => {
-                return format!("  takes payments, and has {}  {}", object.info.balance.0, method.text);
+                return format!(
+                    "  takes payments, and has {}  {}",
+                    object.info.balance.0, method.text
+                );
             }
         };
         let returns = &method.returns;
-        format!("  {kind} {}({}) -> {returns}  {}", method.name, listed(&method.arguments), method.text)
+        format!(
+            "  {kind} {}({}) -> {returns}  {}",
+            method.name,
+            listed(&method.arguments),
+            method.text
+        )
     };
     let methods = description
         .methods
         .iter()
         .filter(|method| method.is_listed() || method.kind == MethodKind::Receiver)
         .map(method);
-    let events =
-        description.events.iter().map(|event| format!("  emits   {}: {}  {}", event.name, event.of, event.text));
+    let events = description
+        .events
+        .iter()
+        .map(|event| format!("  emits   {}: {}  {}", event.name, event.of, event.text));
     let mut types = Vec::new();
     let offered = description.methods.iter().filter(|method| method.is_listed());
-    let used = offered.flat_map(|method| method.arguments.iter().map(|named| &named.of).chain([&method.returns]));
-    used.chain(description.events.iter().map(|event| &event.of)).for_each(|of| define(of, &mut types));
-    let all = [format!("{}  {}", description.name, description.text)].into_iter().chain(methods).chain(events);
+    let used = offered
+        .flat_map(|method| method.arguments.iter().map(|named| &named.of).chain([&method.returns]));
+    used.chain(description.events.iter().map(|event| &event.of))
+        .for_each(|of| define(of, &mut types));
+    let all = [format!("{}  {}", description.name, description.text)]
+        .into_iter()
+        .chain(methods)
+        .chain(events);
     Report::new(lines(all.chain(types).map(|line| line.trim_end().to_owned())), json!(object.info))
 }

@@ -10,10 +10,11 @@ use std::path::PathBuf;
 
 /// Write programs, and use the shared objects that run them.
 ///
-/// An object is named by its address, or by `table` or `registry` for the built-in ones of the node's shard.
-/// See "Write a program" in the book.
+/// An object is named by its address, or by `table` or `registry` for the built-in ones of the
+/// node's shard. See "Write a program" in the book.
 ///
-/// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 unfinished, or may succeed later: repeat the same command.
+/// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 unfinished, or may succeed
+/// later: repeat the same command.
 #[derive(Debug, Args)]
 pub struct ObjectCommand {
     /// The wallet, the node and the form of the output.
@@ -29,30 +30,34 @@ pub struct ObjectCommand {
 pub enum Action {
     /// Create a folder with a new program
     New(New),
-    /// Run a program while you write it: compiles it, serves a page for it, and upgrades the object whenever you save
+    /// Run a program while you write it: compiles it, serves a page for it, and upgrades the object
+    /// whenever you save
     Dev(Dev),
-    /// Compile a program to a module. The same sources and the same Rust give the same module. Like cargo, it runs the build
-    /// scripts and macros of the program and its dependencies
+    /// Compile a program to a module. The same sources and the same Rust give the same module. Like
+    /// cargo, it runs the build scripts and macros of the program and its dependencies
     Build(Build),
-    /// Run one call of the program in this folder for `Local::dry_run`, which passes the state on standard input
+    /// Run one call of the program in this folder for `Local::dry_run`, which passes the state on
+    /// standard input
     #[command(hide = true)]
     DryRun,
     /// Publish a program with a first object, or upgrade an object to it
     Publish(Publish),
     /// Create another object that runs a published program
     Create(Create),
-    /// Show an object or a key, with its storage, its gas, what its methods have lately cost, and its pending messages
+    /// Show an object or a key, with its storage, its gas, what its methods have lately cost, and
+    /// its pending messages
     Show(Show),
     /// Buy storage or gas for an object or a key. Anybody may pay for it
     Fund(Fund),
     /// Set the rates at which an object spends gas on the calls of its members and of guests
     ///
-    /// This names no members. Only the object's program can, in a method of its own, such as the example chat's:
-    /// `smt-node object call OBJECT sponsor ADDRESS`.
+    /// This names no members. Only the object's program can, in a method of its own, such as the
+    /// example chat's: `smt-node object call OBJECT sponsor ADDRESS`.
     Sponsor(Sponsor),
     /// Give up storage that is not in use, or gas, and get the money back
     Release(Release),
-    /// Delete an object or a program, and get its deposit back. This also pays out the gas, unless your key still has programs
+    /// Delete an object or a program, and get its deposit back. This also pays out the gas, unless
+    /// your key still has programs
     Remove(Remove),
     /// Make another key, or an object, the owner of an object
     HandOver(HandOver),
@@ -76,11 +81,12 @@ pub enum Action {
 #[derive(Debug, Default, Args)]
 #[group(skip)]
 pub struct Signer {
-    /// Name of the wallet's key that signs [default: the wallet's only key. On a development network, a key for objects alone,
-    /// which needs no passphrase]
+    /// Name of the wallet's key that signs [default: the wallet's only key. On a development
+    /// network, a key for objects alone, which needs no passphrase]
     #[arg(long, value_name = "NAME", conflicts_with = "key_file")]
     pub from: Option<KeyName>,
-    /// File with the signing key, unencrypted: 64 hex digits, readable only by you. - for standard input
+    /// File with the signing key, unencrypted: 64 hex digits, readable only by you. - for standard
+    /// input
     #[arg(long, value_name = "FILE")]
     pub key_file: Option<PathBuf>,
     /// Where the passphrase comes from.
@@ -138,14 +144,15 @@ pub struct Dev {
     /// Folder of the program
     #[arg(value_name = "FOLDER", default_value = ".")]
     pub folder: PathBuf,
-    /// Arguments of the program's `init`, as for `call`. They are used whenever a new object is created
+    /// Arguments of the program's `init`, as for `call`. They are used whenever a new object is
+    /// created
     #[arg(value_name = "ARGUMENT", allow_negative_numbers = true)]
     pub arguments: Vec<String>,
     /// Port of the page; the next free one if it is in use
     #[arg(long, value_name = "PORT", default_value_t = 9200)]
     pub port: u16,
-    /// Keep the page at localhost, for a browser that cannot open names below it. The pages of other programs at this port can then read its
-    /// keys
+    /// Keep the page at localhost, for a browser that cannot open names below it. The pages of
+    /// other programs at this port can then read its keys
     #[arg(long)]
     pub shared_origin: bool,
     /// Begin with a new object, even if the folder has one
@@ -154,7 +161,8 @@ pub struct Dev {
     /// Upgrade without asking, even if that deletes stored entries
     #[arg(long)]
     pub yes: bool,
-    /// Try the program under the limits and prices of a public network. The faucet pays for its storage and its gas
+    /// Try the program under the limits and prices of a public network. The faucet pays for its
+    /// storage and its gas
     #[arg(long)]
     pub public_limits: bool,
     /// Try the program on a closed network, where users see only what its getters answer them
@@ -185,10 +193,12 @@ pub struct Publish {
     /// Arguments of the program's `init`, as for `call`
     #[arg(value_name = "ARGUMENT", allow_negative_numbers = true, conflicts_with = "upgrade")]
     pub arguments: Vec<String>,
-    /// Upgrade this object instead of creating one. First the upgrade is tried out on a copy of its state
+    /// Upgrade this object instead of creating one. First the upgrade is tried out on a copy of its
+    /// state
     #[arg(long, value_name = "OBJECT")]
     pub upgrade: Option<String>,
-    /// Create the object in the shard and the family of this address, so that it can call the objects of that family
+    /// Create the object in the shard and the family of this address, so that it can call the
+    /// objects of that family
     #[arg(long, value_name = "ADDRESS", conflicts_with = "upgrade")]
     pub near: Option<String>,
     /// The new object's storage and gas.
@@ -211,7 +221,8 @@ pub struct Create {
     /// Arguments of the program's `init`, as for `call`
     #[arg(value_name = "ARGUMENT", allow_negative_numbers = true)]
     pub arguments: Vec<String>,
-    /// Create the object in the shard and the family of this address, so that it can call the objects of that family
+    /// Create the object in the shard and the family of this address, so that it can call the
+    /// objects of that family
     #[arg(long, value_name = "ADDRESS")]
     pub near: Option<String>,
     /// The new object's storage and gas.
@@ -225,7 +236,8 @@ pub struct Create {
     pub signer: Signer,
 }
 
-/// Units of storage of a new object, unless the user names a number: 1 MiB, or some 1,500 small entries.
+/// Units of storage of a new object, unless the user names a number: 1 MiB, or some 1,500 small
+/// entries.
 pub(super) const FIRST_UNITS: u32 = 16;
 
 /// The storage and the gas of a new object.
@@ -235,8 +247,8 @@ pub struct FirstSupplies {
     /// Storage of a new object on a network with prices, in units of 64 KiB [default: 16]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub units: Option<u32>,
-    /// Money to spend on the gas of a new object on a network with prices: base units, not an amount of gas. The fee of one payment buys
-    /// 2,000,000 gas [default: 2,000 fees]
+    /// Money to spend on the gas of a new object on a network with prices: base units, not an
+    /// amount of gas. The fee of one payment buys 2,000,000 gas [default: 2,000 fees]
     #[arg(long, value_name = "MONEY", value_parser = parse_amount)]
     pub gas: Option<Amount>,
 }
@@ -262,8 +274,8 @@ pub struct Fund {
     /// The size that its quota is to have, in units of 64 KiB. Only what is missing is bought
     #[arg(long, value_name = "N")]
     pub units: Option<u32>,
-    /// Money to spend on more gas: base units, not an amount of gas. The fee of one payment buys 2,000,000 gas. A key gets it in the
-    /// node's shard
+    /// Money to spend on more gas: base units, not an amount of gas. The fee of one payment buys
+    /// 2,000,000 gas. A key gets it in the node's shard
     #[arg(long, value_name = "MONEY", value_parser = parse_amount)]
     pub gas: Option<Amount>,
     /// Pay without asking
@@ -284,7 +296,8 @@ pub struct Sponsor {
     /// Gas a second for each member. With 0, the object pays for no member [default: as it is]
     #[arg(long, value_name = "GAS")]
     pub member: Option<u64>,
-    /// Gas a second for all guests together. With 0, the object pays for no guest [default: as it is]
+    /// Gas a second for all guests together. With 0, the object pays for no guest [default: as it
+    /// is]
     #[arg(long, value_name = "GAS")]
     pub guests: Option<u64>,
     /// Buy gas for your key, or raise the rates of a sealed object, without asking
@@ -335,7 +348,8 @@ pub struct HandOver {
     /// Address of an object that you own
     #[arg(value_name = "OBJECT")]
     pub object: String,
-    /// The new owner: the name of one of your keys, or the address of a key or of an object in the same family
+    /// The new owner: the name of one of your keys, or the address of a key or of an object in the
+    /// same family
     #[arg(value_name = "OWNER")]
     pub owner: String,
     /// Hand the object over and pay without asking
@@ -375,23 +389,26 @@ pub struct Call {
     /// For getters: the answer includes every change that any client has seen before
     #[arg(long)]
     pub confirmed: bool,
-    /// For payable methods: send so many base units with the call. If the object refuses, they come back
+    /// For payable methods: send so many base units with the call. If the object refuses, they come
+    /// back
     #[arg(long, value_name = "AMOUNT", value_parser = parse_amount)]
     pub pay: Option<Amount>,
     /// Whether a call with money continues an earlier one.
     #[command(flatten)]
     pub once: Once,
-    /// Pay for the call with your key's gas, instead of the object's. Calls of the registry always do
+    /// Pay for the call with your key's gas, instead of the object's. Calls of the registry always
+    /// do
     #[arg(long, conflicts_with = "pay")]
     pub own_gas: bool,
     /// Show what the call would answer and cost, without making it
     #[arg(long, conflicts_with = "pay", requires = "method")]
     pub simulate: bool,
-    /// Do not ask before buying gas for your key, or before the registry seals, upgrades, hands over or removes an object
+    /// Do not ask before buying gas for your key, or before the registry seals, upgrades, hands
+    /// over or removes an object
     #[arg(long)]
     pub yes: bool,
-    /// Longest time to wait, in seconds, also for a rate of gas that is used up. If the outcome is not known by then, repeat the command:
-    /// it continues the same call
+    /// Longest time to wait, in seconds, also for a rate of gas that is used up. If the outcome is
+    /// not known by then, repeat the command: it continues the same call
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     pub timeout: u32,
     /// The key that signs.
@@ -445,7 +462,8 @@ pub struct Client {
     /// Language of the client
     #[arg(long, value_name = "LANGUAGE", default_value = "typescript")]
     pub language: Language,
-    /// Where the client finds its library [default: `package` if the project at --out has or declares smt-client, otherwise `copy`]
+    /// Where the client finds its library [default: `package` if the project at --out has or
+    /// declares smt-client, otherwise `copy`]
     #[arg(long, value_name = "KIND")]
     pub library: Option<Library>,
     /// Replace the client of another object or program without asking

@@ -1,4 +1,5 @@
-//! `object client`: writes the typed client of a program, and a copy of the library unless the project has the package.
+//! `object client`: writes the typed client of a program, and a copy of the library unless the
+//! project has the package.
 
 use super::build::described;
 use super::cli::Client;
@@ -17,7 +18,10 @@ use std::path::{Path, PathBuf};
 /// The library's name in npm, PyPI and crates.io.
 const PACKAGE: &str = "smt-client";
 
-pub(super) fn run(flags: &Client, session: impl Fn() -> Result<Session, Failure>) -> Result<Report, Failure> {
+pub(super) fn run(
+    flags: &Client,
+    session: impl Fn() -> Result<Session, Failure>,
+) -> Result<Report, Failure> {
     let folder = Path::new(&flags.source);
     if folder.is_dir() {
         return write_for_folder(flags, &described(folder)?.1);
@@ -29,7 +33,10 @@ pub(super) fn run(flags: &Client, session: impl Fn() -> Result<Session, Failure>
 }
 
 /// Writes the client of a program whose folder has been compiled.
-pub(super) fn write_for_folder(flags: &Client, description: &Description) -> Result<Report, Failure> {
+pub(super) fn write_for_folder(
+    flags: &Client,
+    description: &Description,
+) -> Result<Report, Failure> {
     // Relative, so that the file is the same in every checkout.
     let way = relative(&resolved(&flags.out), &resolved(flags.source.as_ref()));
     write_client(flags, description, &format!("in the folder ./{}", way.display()))
@@ -37,9 +44,15 @@ pub(super) fn write_for_folder(flags: &Client, description: &Description) -> Res
 
 fn write_client(flags: &Client, description: &Description, place: &str) -> Result<Report, Failure> {
     let (out, language) = (flags.out.as_path(), flags.language);
-    let library = flags.library.unwrap_or(if has_package(out, language) { Library::Package } else { Library::Copy });
-    let smt_codegen::Client { name, file, code } = smt_codegen::generate(language, description, library);
-    let (path, source) = (out.join(&file), format!("{} {place}", description.name).escape_default().to_string());
+    let library = flags.library.unwrap_or(if has_package(out, language) {
+        Library::Package
+    } else {
+        Library::Copy
+    });
+    let smt_codegen::Client { name, file, code } =
+        smt_codegen::generate(language, description, library);
+    let (path, source) =
+        (out.join(&file), format!("{} {place}", description.name).escape_default().to_string());
     let label = if matches!(language, Language::Python) { "# Source: " } else { "// Source: " };
     if path.exists() {
         confirm_replacing(&path, &code, (label, &source), flags.yes)?;
@@ -56,7 +69,9 @@ fn write_client(flags: &Client, description: &Description, place: &str) -> Resul
         ));
     }
     let next = match language {
-        Language::Python if is_copied => format!(". Next: pip install -r {}/requirements.txt", copy.display()),
+        Language::Python if is_copied => {
+            format!(". Next: pip install -r {}/requirements.txt", copy.display())
+        }
         Language::Rust if is_copied => format!(". Next: cargo add --path {}", copy.display()),
         _ if is_copied => String::new(),
         _ => format!(". It imports the package {PACKAGE}"),
@@ -65,18 +80,30 @@ fn write_client(flags: &Client, description: &Description, place: &str) -> Resul
     Ok(Report::new(format!("{} is the client of {name}{next}", path.display()), json))
 }
 
-/// The program chooses the file's name, so the file may be the user's own, or the client of another program with other method ids.
-fn confirm_replacing(path: &Path, code: &str, (label, source): (&str, &str), yes: bool) -> Result<(), Failure> {
+/// The program chooses the file's name, so the file may be the user's own, or the client of another
+/// program with other method ids.
+fn confirm_replacing(
+    path: &Path,
+    code: &str,
+    (label, source): (&str, &str),
+    yes: bool,
+) -> Result<(), Failure> {
     let text = fs::read_to_string(path).unwrap_or_default().replace("\r\n", "\n");
     if !text.lines().next().is_some_and(|line| line.ends_with(smt_codegen::MARK)) {
-        return Err(usage(format!("{} exists and is no generated client: choose another --out", path.display())));
+        return Err(usage(format!(
+            "{} exists and is no generated client: choose another --out",
+            path.display()
+        )));
     }
     let (old_code, old_source) = text.rsplit_once(label).unwrap_or((&text, "another source"));
     if old_code == code || old_source.trim_end() == source {
         return Ok(());
     }
     let old_source = one_line(old_source.trim_end());
-    say(&format!("{} is the client of {old_source}. The client of {source} would replace it.", path.display()));
+    say(&format!(
+        "{} is the client of {old_source}. The client of {source} would replace it.",
+        path.display()
+    ));
     confirm("Replace it?", yes)
 }
 
@@ -92,7 +119,8 @@ fn resolved(path: &Path) -> PathBuf {
     path.ancestors().find_map(real).unwrap_or_else(|| path.clone()).components().collect()
 }
 
-/// Whether the project that `out` belongs to has or declares the package. A dependency on the copy does not count, so that it is renewed.
+/// Whether the project that `out` belongs to has or declares the package. A dependency on the copy
+/// does not count, so that it is renewed.
 fn has_package(out: &Path, language: Language) -> bool {
     let out = resolved(out);
     let copy = copy_in(&out, language);
@@ -106,11 +134,15 @@ fn has_package(out: &Path, language: Language) -> bool {
 
 /// `None` if this folder does not decide it. Node looks for packages in all folders above.
 fn npm_has(folder: &Path, copy: &Path) -> Option<bool> {
-    let manifest = fs::read(folder.join("package.json")).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
+    let manifest = fs::read(folder.join("package.json"))
+        .ok()
+        .and_then(|bytes| serde_json::from_slice(&bytes).ok());
     let manifest: Value = manifest.unwrap_or_default();
     let lists = ["dependencies", "devDependencies", "peerDependencies", "optionalDependencies"];
     match lists.iter().find_map(|list| manifest.get(list)?.get(PACKAGE)?.as_str()) {
-        Some(wanted) => Some(resolved(&folder.join(wanted.strip_prefix("file:").unwrap_or(wanted))) != copy),
+        Some(wanted) => {
+            Some(resolved(&folder.join(wanted.strip_prefix("file:").unwrap_or(wanted))) != copy)
+        }
         None => folder.join("node_modules").join(PACKAGE).exists().then_some(true),
     }
 }
@@ -118,15 +150,23 @@ fn npm_has(folder: &Path, copy: &Path) -> Option<bool> {
 /// The nearest manifest decides.
 fn cargo_has(folder: &Path, copy: &Path) -> Option<bool> {
     let manifest = read_toml(&folder.join("Cargo.toml"))?;
-    let wanted = ["dependencies", "dev-dependencies"].iter().find_map(|list| manifest.get(list)?.get(PACKAGE));
-    let is_copy = |wanted: &Value| wanted["path"].as_str().is_some_and(|path| resolved(&folder.join(path)) == copy);
+    let wanted = ["dependencies", "dev-dependencies"]
+        .iter()
+        .find_map(|list| manifest.get(list)?.get(PACKAGE));
+    let is_copy = |wanted: &Value| {
+        wanted["path"].as_str().is_some_and(|path| resolved(&folder.join(path)) == copy)
+    };
     Some(wanted.is_some_and(|wanted| !is_copy(wanted)))
 }
 
-/// The nearest folder with a `pyproject.toml`, requirements or a virtual environment that has the package decides.
+/// The nearest folder with a `pyproject.toml`, requirements or a virtual environment that has the
+/// package decides.
 fn python_has(folder: &Path) -> Option<bool> {
-    let entries = |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
-    let mut pythons = [".venv/lib", "venv/lib"].into_iter().flat_map(|lib| entries(folder.join(lib)));
+    let entries = |folder: PathBuf| {
+        fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path())
+    };
+    let mut pythons =
+        [".venv/lib", "venv/lib"].into_iter().flat_map(|lib| entries(folder.join(lib)));
     if pythons.any(|python| python.join("site-packages/smt_client").exists()) {
         return Some(true);
     }
@@ -134,27 +174,39 @@ fn python_has(folder: &Path) -> Option<bool> {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         name.starts_with("requirements") && (name.ends_with(".txt") || name.ends_with(".in"))
     };
-    let lists: Vec<String> =
-        entries(folder.to_owned()).filter(is_list).flat_map(|path| fs::read_to_string(path).ok()).collect();
+    let lists: Vec<String> = entries(folder.to_owned())
+        .filter(is_list)
+        .flat_map(|path| fs::read_to_string(path).ok())
+        .collect();
     let project = read_toml(&folder.join("pyproject.toml"));
     if project.is_none() && lists.is_empty() {
         return None;
     }
-    let places =
-        ["/project/dependencies", "/project/optional-dependencies", "/dependency-groups", "/tool/poetry/dependencies"];
-    let declared = places.iter().filter_map(|place| project.as_ref()?.pointer(place)).map(Value::to_string);
-    let listed = lists.iter().flat_map(|list| list.lines()).filter_map(|line| line.split('#').next());
+    let places = [
+        "/project/dependencies",
+        "/project/optional-dependencies",
+        "/dependency-groups",
+        "/tool/poetry/dependencies",
+    ];
+    let declared =
+        places.iter().filter_map(|place| project.as_ref()?.pointer(place)).map(Value::to_string);
+    let listed =
+        lists.iter().flat_map(|list| list.lines()).filter_map(|line| line.split('#').next());
     Some(declared.chain(listed.map(str::to_owned)).any(|text| names_package(&text)))
 }
 
 /// Whether requirements name the package, in any spelling or as a wheel's file.
 fn names_package(text: &str) -> bool {
     let text = text.to_ascii_lowercase().replace('_', "-");
-    let words = text.split(|character: char| !character.is_ascii_alphanumeric() && character != '-');
-    let is_version = |rest: &str| rest.strip_prefix('-').is_some_and(|rest| rest.starts_with(char::is_numeric));
+    let words =
+        text.split(|character: char| !character.is_ascii_alphanumeric() && character != '-');
+    let is_version =
+        |rest: &str| rest.strip_prefix('-').is_some_and(|rest| rest.starts_with(char::is_numeric));
     // `-r smt_client/requirements.txt` names the libraries of the copy.
     !text.starts_with("-r")
-        && words.filter_map(|word| word.strip_prefix(PACKAGE)).any(|rest| rest.is_empty() || is_version(rest))
+        && words
+            .filter_map(|word| word.strip_prefix(PACKAGE))
+            .any(|rest| rest.is_empty() || is_version(rest))
 }
 
 fn read_toml(path: &Path) -> Option<Value> {
@@ -169,17 +221,37 @@ mod tests {
     #[test]
     fn a_project_that_has_the_package_gets_no_copy() {
         for (language, file, text, has) in [
-            (Typescript, "package.json", r#"{"dependencies": {"smt-client": "file:../smt-client-0.1.0.tgz"}}"#, true),
-            (Typescript, "package.json", r#"{"dependencies": {"smt-client": "file:src/made/smt-client"}}"#, false),
+            (
+                Typescript,
+                "package.json",
+                r#"{"dependencies": {"smt-client": "file:../smt-client-0.1.0.tgz"}}"#,
+                true,
+            ),
+            (
+                Typescript,
+                "package.json",
+                r#"{"dependencies": {"smt-client": "file:src/made/smt-client"}}"#,
+                false,
+            ),
             (Typescript, "package.json", r#"{"name": "smt-client"}"#, false),
             (Typescript, "node_modules/smt-client/package.json", "{}", true),
             (Rust, "Cargo.toml", "[dependencies]\nsmt-client = '0.1'", true),
             (Rust, "Cargo.toml", "[dependencies]\nsmt-client.path = 'src/made/smt-client'", false),
             (Rust, "Cargo.toml", "[workspace.dependencies]\nsmt-client = '0.1'", false),
             (Python, "pyproject.toml", "[project]\ndependencies = ['SMT_client>=0.1']", true),
-            (Python, "pyproject.toml", "[project]\nname = 'smt-client'\ndependencies = ['smt-client-extra']", false),
+            (
+                Python,
+                "pyproject.toml",
+                "[project]\nname = 'smt-client'\ndependencies = ['smt-client-extra']",
+                false,
+            ),
             (Python, "requirements.txt", "wheels/smt_client-0.1.0-py3-none-any.whl", true),
-            (Python, "requirements.txt", "# smt-client\n-r src/made/smt_client/requirements.txt", false),
+            (
+                Python,
+                "requirements.txt",
+                "# smt-client\n-r src/made/smt_client/requirements.txt",
+                false,
+            ),
             (Python, ".venv/lib/python3.11/site-packages/smt_client/py.typed", "", true),
         ] {
             let project = tempfile::tempdir().unwrap();

@@ -1,5 +1,5 @@
-//! `smt-node object dev`: compiles a program, runs it in a network on this machine, and serves a page for it. Saving a source file upgrades the object;
-//! its state stays.
+//! `smt-node object dev`: compiles a program, runs it in a network on this machine, and serves a
+//! page for it. Saving a source file upgrades the object; its state stays.
 
 mod network;
 mod owner;
@@ -69,10 +69,19 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     show(version)?;
     site.show_build(&Build::Ok);
     let port = server::serve(flags.port, site.clone())?;
-    say(&format!("{}\n\n{}\n\nSave a source file to upgrade it. Ctrl-C ends.", session.show(&object), site.urls(port)));
+    say(&format!(
+        "{}\n\n{}\n\nSave a source file to upgrade it. Ctrl-C ends.",
+        session.show(&object),
+        site.urls(port)
+    ));
 
     let address = AddressText(session.show(&object));
-    let mut query = OperationsQuery { object: address, from: Some(Decimal(u64::MAX)), before: None, limit: None };
+    let mut query = OperationsQuery {
+        object: address,
+        from: Some(Decimal(u64::MAX)),
+        before: None,
+        limit: None,
+    };
     loop {
         std::thread::sleep(LOOK);
         log(&session, &object, &mut query);
@@ -85,12 +94,14 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
             if next != program {
                 prepare_upgrade(&session, signer, flags, &object, &module)?;
                 let upgraded = publish::upgrade(&session, signer, &object, next);
-                // Otherwise the versions would fill the key's storage. One that an object still runs is refused, and stays.
+                // Otherwise the versions would fill the key's storage. One that an object still
+                // runs is refused, and stays.
                 let unused = if upgraded.is_ok() { program } else { next };
                 drop(call(&session, signer, RegistryMethod::RemoveProgram, &(bytes(&unused.0),)));
                 upgraded?;
             }
-            page::write_clients(folder, &description).unwrap_or_else(|failure| say(&failure.message));
+            page::write_clients(folder, &description)
+                .unwrap_or_else(|failure| say(&failure.message));
             Ok(next)
         });
         match upgraded {
@@ -114,7 +125,8 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     }
 }
 
-/// Asks if an upgrade would delete entries, publishes its program, and buys what the object lacks for it.
+/// Asks if an upgrade would delete entries, publishes its program, and buys what the object lacks
+/// for it.
 fn prepare_upgrade(
     session: &Session,
     signer: &Signing,
@@ -123,40 +135,55 @@ fn prepare_upgrade(
     module: &[u8],
 ) -> Result<Digest, Failure> {
     let preview = preview::confirm_upgrade(session, object, module, flags.yes)?;
-    publish::prepare_upgrade(session, signer, (object, module), &preview, (None, is_play_money(session)))
+    publish::prepare_upgrade(
+        session,
+        signer,
+        (object, module),
+        &preview,
+        (None, is_play_money(session)),
+    )
 }
 
-/// The object's site. Its workbench gets the genesis hash as a pin, unless that may be the endpoint's word. `is_own`: whether this
-/// command has started the network.
-fn site(session: &Session, signer: &Signing, flags: &Dev, object: Address, is_own: bool) -> Result<Arc<Site>, Failure> {
+/// The object's site. Its workbench gets the genesis hash as a pin, unless that may be the
+/// endpoint's word. `is_own`: whether this command has started the network.
+fn site(
+    session: &Session,
+    signer: &Signing,
+    flags: &Dev,
+    object: Address,
+    is_own: bool,
+) -> Result<Arc<Site>, Failure> {
     let pinned = session.pinned()?;
     let genesis_hash = pinned.hash();
     // Only a development network enters the wallet on an endpoint's word.
     let is_known = is_own || session.remote.name().is_some() || !pinned.genesis().is_development();
     let pin = is_known.then_some(genesis_hash);
-    let workbench = pages::standalone_page(Some(session.remote.url()?), pin, Some(&session.show(&object)));
+    let workbench =
+        pages::standalone_page(Some(session.remote.url()?), pin, Some(&session.show(&object)));
     let owner = Owner::new(signer.key.clone(), pinned.genesis().network, genesis_hash, object);
     let identity = [genesis_hash.0, object.0].concat();
     Ok(Site::new(&flags.folder, (!flags.shared_origin).then_some(&identity), workbench, owner))
 }
 
-/// Whether purchases need no question, because a faucet hands the money out. The endpoint could invent a faucet, but not the network's number,
-/// which is part of all that is signed.
+/// Whether purchases need no question, because a faucet hands the money out. The endpoint could
+/// invent a faucet, but not the network's number, which is part of all that is signed.
 fn is_play_money(session: &Session) -> bool {
     let kind = smt_types::NetworkKind::of_number(smt_types::NetworkId(session.info.network));
     kind != smt_types::NetworkKind::Value
 }
 
-/// Fills the signer's account from a development network's faucet, if storage costs money and the account is low. A test network's faucet
-/// would refuse so much to anybody who has had money today.
+/// Fills the signer's account from a development network's faucet, if storage costs money and the
+/// account is low. A test network's faucet would refuse so much to anybody who has had money today.
 fn take_money(session: &Session, signer: &Signing) -> Result<(), Failure> {
     let is_wanted = session.hrp == Hrp::Dev && session.prices().is_some();
     let Some(faucet) = session.info.faucet.as_ref().filter(|_| is_wanted) else { return Ok(()) };
     let address = AddressText(session.show(&signer.key.public().address()));
-    let account = session.remote.call::<methods::GetAccount>(&ByAddress { address: address.clone() });
+    let account =
+        session.remote.call::<methods::GetAccount>(&ByAddress { address: address.clone() });
     if !account.is_ok_and(|account| account.balance.0 > faucet.amount_max.0 / 2) {
         say(&format!("Taking {} from the faucet, for deposits, gas and fees.", faucet.amount_max));
-        let (amount, wait, timeout_ms) = (Some(faucet.amount_max), Some(WaitFor::Credited), Some(TIMEOUT_MS_MAX));
+        let (amount, wait, timeout_ms) =
+            (Some(faucet.amount_max), Some(WaitFor::Credited), Some(TIMEOUT_MS_MAX));
         session.remote.call_faucet(&Faucet { address, amount, wait, timeout_ms })?;
     }
     Ok(())
@@ -176,40 +203,56 @@ fn log(session: &Session, object: &Address, query: &mut OperationsQuery) {
 }
 
 /// The node that was given or that runs here, or a new network.
-fn connect(remote: Remote, choice: &Choice, flags: &Dev) -> Result<(Session, Option<Network>), Failure> {
+fn connect(
+    remote: Remote,
+    choice: &Choice,
+    flags: &Dev,
+) -> Result<(Session, Option<Network>), Failure> {
     let is_local = remote.is_local();
     match Session::open(remote, choice) {
         Ok(session) if flags.public_limits && session.info.limits.prices.is_none() => {
-            let text =
-                "--public-limits: the network that is running has no prices. Stop it, or start it with the same flag";
+            let text = "--public-limits: the network that is running has no prices. Stop it, or \
+                        start it with the same flag";
             return Err(Failure::text(Exit::Usage, "network", text));
         }
         Ok(session) if flags.closed && !session.info.closed => {
-            let text = "--closed: the network that is running is open. Stop it, or start it with the same flag";
+            let text = "--closed: the network that is running is open. Stop it, or start it with \
+                        the same flag";
             return Err(Failure::text(Exit::Usage, "network", text));
         }
         Ok(session) => return Ok((session, None)),
         Err(failure) if !is_local => return Err(failure),
-        Err(_) => say("No development network runs here: starting one with `smt-node dev --shards 1 --prove=false`."),
+        Err(_) => say("No development network runs here: starting one with `smt-node dev \
+                       --shards 1 --prove=false`."),
     }
     let network = Network::start(flags)?;
     Ok((Session::open(Remote::new(None), choice)?, Some(network)))
 }
 
-/// The folder's object, upgraded to the program; a new one if there is none in this network, or if the program does not fit it.
-fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Result<(Address, Digest), Failure> {
+/// The folder's object, upgraded to the program; a new one if there is none in this network, or if
+/// the program does not fit it.
+fn start(
+    session: &Session,
+    signer: &Signing,
+    flags: &Dev,
+    module: &[u8],
+) -> Result<(Address, Digest), Failure> {
     let path = flags.folder.join("target/smt-object.json");
     let program = program_hash(module);
     let genesis_hash = hex::encode(session.info.genesis_hash.0);
-    let remembered = std::fs::read(&path).ok().and_then(|bytes| serde_json::from_slice::<Remembered>(&bytes).ok());
-    let remembered = remembered.filter(|remembered| remembered.genesis_hash == genesis_hash && !flags.fresh);
+    let remembered = std::fs::read(&path)
+        .ok()
+        .and_then(|bytes| serde_json::from_slice::<Remembered>(&bytes).ok());
+    let remembered =
+        remembered.filter(|remembered| remembered.genesis_hash == genesis_hash && !flags.fresh);
     let found = match remembered.map(|remembered| session.find(&remembered.object)) {
         Some(Err(failure)) if failure.exit == Exit::Unfinished => return Err(failure),
         found => found.and_then(Result::ok),
     };
     if let Some(known) = found {
         if !flags.arguments.is_empty() {
-            say("The folder has an object already, whose `init` does not run again. --fresh creates a new one.");
+            say("The folder has an object already, whose `init` does not run again. --fresh \
+                 creates a new one.");
         }
         if known.info.program.as_ref().is_some_and(|running| running.0 == program.0) {
             return Ok((known.address, program));
@@ -217,16 +260,26 @@ fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Res
         let prepared = prepare_upgrade(session, signer, flags, &known.address, module);
         match prepared.and_then(|_| publish::upgrade(session, signer, &known.address, program)) {
             Ok(()) => return Ok((known.address, program)),
-            // A new object would take the place of the one whose entries the user wants to keep, or that can be upgraded later.
-            Err(failure) if failure.kind == preview::KEPT || failure.exit == Exit::Unfinished => return Err(failure),
-            Err(failure) => {
-                say(&format!("{}\nThe program gets a new object. The old one stays as it is.", failure.message))
+            // A new object would take the place of the one whose entries the user wants to keep, or
+            // that can be upgraded later.
+            Err(failure) if failure.kind == preview::KEPT || failure.exit == Exit::Unfinished => {
+                return Err(failure);
             }
+            Err(failure) => say(&format!(
+                "{}\nThe program gets a new object. The old one stays as it is.",
+                failure.message
+            )),
         }
     }
     let arguments = publish::init_arguments(session, module, &flags.arguments)?;
     let supplies = Supplies { units: FIRST_UNITS, gas: gas::first(session, None)? };
-    let object = publish::deploy(session, signer, (module, &arguments), supplies, (None, is_play_money(session)))?;
+    let object = publish::deploy(
+        session,
+        signer,
+        (module, &arguments),
+        supplies,
+        (None, is_play_money(session)),
+    )?;
     let remembered = Remembered { genesis_hash, object: session.show(&object) };
     let text = serde_json::to_vec(&remembered).unwrap_or_default();
     let folder = flags.folder.join("target");

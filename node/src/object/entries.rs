@@ -1,8 +1,11 @@
-//! The entries of an object's state, for people. `sdk/object/src/table` documents the keys of tables.
+//! The entries of an object's state, for people. `sdk/object/src/table` documents the keys of
+//! tables.
 
 use ciborium::Value;
 use smt_api::values;
-use smt_ledger::objects::{Description, Field, FieldKind, INDEX, MAX_KEY_BYTES, Named, Plain, Type};
+use smt_ledger::objects::{
+    Description, Field, FieldKind, INDEX, MAX_KEY_BYTES, Named, Plain, Type,
+};
 use smt_types::address::Hrp;
 
 /// In a presence field, the byte before the address of a user whose value the entry holds.
@@ -41,20 +44,26 @@ impl Place {
         let (number, item) = (Type::Plain(Plain::U32), || Content::Data(field.of.clone()));
         let (suffix, content) = match (field.kind, within(field, key)?) {
             (FieldKind::Plain | FieldKind::Value, []) => (String::new(), item()),
-            (FieldKind::List | FieldKind::Presence, []) => (".len()".to_owned(), Content::Data(number)),
+            (FieldKind::List | FieldKind::Presence, []) => {
+                (".len()".to_owned(), Content::Data(number))
+            }
             (FieldKind::List, rest) => (format!("[{}]", values::read(&number, rest, hrp)), item()),
             (FieldKind::Presence, [PRESENT, user @ ..]) => {
                 (format!("[{}]", show(&Type::Plain(Plain::Address), &user.into(), hrp)?), item())
             }
             (FieldKind::Table, []) => (String::new(), Content::Data(counters())),
             (FieldKind::Table, [INDEX, ..]) => {
-                let (index, rest) = field
-                    .indexes
-                    .iter()
-                    .find_map(|index| Some((index, key.strip_prefix(&field.prefix_of(index)[..])?)))?;
-                (format!(".{}[{}]", index.name, show_key(&index.key, rest, hrp)?), Content::Key(field.key.clone()?))
+                let (index, rest) = field.indexes.iter().find_map(|index| {
+                    Some((index, key.strip_prefix(&field.prefix_of(index)[..])?))
+                })?;
+                (
+                    format!(".{}[{}]", index.name, show_key(&index.key, rest, hrp)?),
+                    Content::Key(field.key.clone()?),
+                )
             }
-            (FieldKind::Table, rest) => (format!("[{}]", show_key(field.key.as_ref()?, rest, hrp)?), item()),
+            (FieldKind::Table, rest) => {
+                (format!("[{}]", show_key(field.key.as_ref()?, rest, hrp)?), item())
+            }
             _ => return None,
         };
         Some(Place { name: format!("{}{suffix}", field.name), content })
@@ -77,7 +86,8 @@ pub(super) fn is_value(field: &Field, key: &[u8]) -> bool {
 
 /// The type of the entry under a table's bare name.
 fn counters() -> Type {
-    let fields = ["len", "highest_auto_key"].map(|name| Named { name: name.to_owned(), of: Type::Plain(Plain::U64) });
+    let fields = ["len", "highest_auto_key"]
+        .map(|name| Named { name: name.to_owned(), of: Type::Plain(Plain::U64) });
     Type::Record { record: "Counters".to_owned(), fields: fields.into() }
 }
 
@@ -110,7 +120,9 @@ fn decode(from: &mut &[u8]) -> Option<Value> {
             parts => Value::Array(parts),
         },
         0x63 | 0x9c => from.split_off(..16)?.into(),
-        first @ 0x64..0x80 => Value::Integer((!i128::from(magnitude(first, 0xff, from)?)).try_into().ok()?),
+        first @ 0x64..0x80 => {
+            Value::Integer((!i128::from(magnitude(first, 0xff, from)?)).try_into().ok()?)
+        }
         first @ 0x80..0x9c => magnitude(first, 0, from)?.into(),
         _ => return None,
     })
@@ -119,9 +131,10 @@ fn decode(from: &mut &[u8]) -> Option<Value> {
 fn magnitude(first: u8, mask: u8, from: &mut &[u8]) -> Option<u64> {
     Some(match (first ^ mask) & 31 {
         short @ 0..24 => short.into(),
-        long => {
-            from.split_off(..1usize << (long & 3))?.iter().fold(0, |number, byte| number << 8 | u64::from(byte ^ mask))
-        }
+        long => from
+            .split_off(..1usize << (long & 3))?
+            .iter()
+            .fold(0, |number, byte| number << 8 | u64::from(byte ^ mask)),
     })
 }
 
@@ -148,15 +161,20 @@ mod tests {
     #[test]
     fn the_key_from_the_test_of_the_sdk_is_decoded() {
         let key = b"\x07\x66\xfe\xd4\x98\x18\x05a\x01\x01\0\x06\x01\x09\x01\x03\x08\x81\0\x08\x82\x04\x01\x02\0\0\0";
-        assert_eq!(json!(decode(&mut &key[..])), json!([-300, 24, "a\0", [9], null, true, 1, [2, [1]]]));
+        assert_eq!(
+            json!(decode(&mut &key[..])),
+            json!([-300, 24, "a\0", [9], null, true, 1, [2, [1]]])
+        );
         assert!((0..key.len()).all(|end| decode(&mut &key[..end]).is_none()));
     }
 
     #[test]
     fn rows_indexes_and_foreign_entries_are_shown() {
-        let index = json!({ "name": "by_name", "fields": ["name"], "key": "string", "unique": false });
+        let index =
+            json!({ "name": "by_name", "fields": ["name"], "key": "string", "unique": false });
         let field = json!({ "name": "t", "kind": "table", "key": "i8", "type": "bool", "indexes": [index] });
-        let description = json!({ "abi": 1, "name": "", "text": "", "state": [field], "methods": [] });
+        let description =
+            json!({ "abi": 1, "name": "", "text": "", "state": [field], "methods": [] });
         let description = Description::read(&description.to_string()).unwrap();
         for (key, value, shown) in [
             (&b"t\0\x7f\0"[..], &b"\xf5"[..], "t[-1] true"),

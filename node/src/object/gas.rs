@@ -16,10 +16,12 @@ use smt_types::gas::{CALL_GAS, FEE_GAS, Rates};
 use smt_types::{Address, Amount};
 use std::collections::BTreeMap;
 
-/// The gas of a new object, unless the user names an amount. It costs 2,000 fees, a tenth of what a faucet pays by default.
+/// The gas of a new object, unless the user names an amount. It costs 2,000 fees, a tenth of what a
+/// faucet pays by default.
 const FIRST_GAS: u64 = 2_000 * FEE_GAS;
 
-/// What a call is assumed to cost until an object has had some. It is about a post in the example chat, from the command line.
+/// What a call is assumed to cost until an object has had some. It is about a post in the example
+/// chat, from the command line.
 const SIMPLE_CALL_GAS: u64 = 190_000;
 
 /// Follows a number of calls, which counts only gas.
@@ -39,7 +41,8 @@ pub(super) fn first(session: &Session, amount: Option<Amount>) -> Result<u64, Fa
 
 /// Gas with its price, for people.
 pub(super) fn priced(session: &Session, gas: u64) -> String {
-    let price = session.price_of_gas(gas).map(|price| format!(", worth {price}")).unwrap_or_default();
+    let price =
+        session.price_of_gas(gas).map(|price| format!(", worth {price}")).unwrap_or_default();
     format!("{gas} gas{price}")
 }
 
@@ -48,21 +51,28 @@ pub(super) fn labelled(all: impl IntoIterator<Item = (&'static str, String)>) ->
     lines(all.into_iter().map(|(label, text)| format!("{label:8} {text}")))
 }
 
-/// The gas that an object has, and the calls that it pays for. Empty without prices, or if the node does not answer.
+/// The gas that an object has, and the calls that it pays for. Empty without prices, or if the node
+/// does not answer.
 pub(super) fn summary(session: &Session, object: &Address) -> (Lines, Value) {
     let known = session.prices().and_then(|_| session.find(&session.show(object)).ok());
-    let (mut lines, json) = known.and_then(|known| describe(session, object, Some(&known)).ok()).unwrap_or_default();
+    let (mut lines, json) =
+        known.and_then(|known| describe(session, object, Some(&known)).ok()).unwrap_or_default();
     lines.truncate(2);
     (lines, json)
 }
 
 /// What `object show` prints about gas, on a network with prices. `object` is `None` for a key.
-pub(super) fn describe(session: &Session, holder: &Address, object: Option<&Known>) -> Result<(Lines, Value), Failure> {
+pub(super) fn describe(
+    session: &Session,
+    holder: &Address,
+    object: Option<&Known>,
+) -> Result<(Lines, Value), Failure> {
     let info = session.gas(holder)?;
     let mut lines = vec![("funds", priced(session, info.balance.0))];
     let Some(object) = object else { return Ok((lines, json!(info))) };
     let costs = recent_costs(session, object);
-    let each = average(&costs.values().flatten().copied().collect::<Vec<_>>()).unwrap_or(SIMPLE_CALL_GAS);
+    let each =
+        average(&costs.values().flatten().copied().collect::<Vec<_>>()).unwrap_or(SIMPLE_CALL_GAS);
     let [members, guests] = calls_left(&info, each);
     if *holder == session.registry_for(holder) {
         lines.clear();
@@ -70,7 +80,10 @@ pub(super) fn describe(session: &Session, holder: &Address, object: Option<&Know
         lines.extend([
             (
                 "calls",
-                format!("gas for about {members} by members, or {guests} by guests, at {each} gas each; {CAVEAT}"),
+                format!(
+                    "gas for about {members} by members, or {guests} by guests, at {each} gas \
+                     each; {CAVEAT}"
+                ),
             ),
             ("kept", format!("{} gas, which guests cannot spend", info.kept.0.min(info.balance.0))),
             ("rates", rates_text(Rates { member: info.member_rate.0, guests: info.guests_rate.0 })),
@@ -80,26 +93,39 @@ pub(super) fn describe(session: &Session, holder: &Address, object: Option<&Know
         lines.push(("sponsor", format!("{}, whose gas and rates these are", info.sponsor.0)));
     }
     if info.waits_for_gas {
-        lines.push(("waiting", format!("scheduled calls wait for gas. {}", refill(session, &info))));
+        lines
+            .push(("waiting", format!("scheduled calls wait for gas. {}", refill(session, &info))));
     }
     let mut methods = BTreeMap::new();
     for (method, all) in costs {
         let (name, gas) = (object.method_name(method), average(&all).unwrap_or(0));
-        lines.push(("cost", format!("`{name}`: {} (the average of the last {})", priced(session, gas), all.len())));
+        lines.push((
+            "cost",
+            format!("`{name}`: {} (the average of the last {})", priced(session, gas), all.len()),
+        ));
         methods.insert(name, Decimal(gas));
     }
     let mut json = json!(info);
     if let Some(fields) = json.as_object_mut() {
-        fields.insert("calls".into(), json!({ "members": Decimal(members), "guests": Decimal(guests) }));
+        fields.insert(
+            "calls".into(),
+            json!({ "members": Decimal(members), "guests": Decimal(guests) }),
+        );
         fields.insert("methods".into(), json!(methods));
     }
     Ok((lines, json))
 }
 
-/// The gas of the successful calls among an object's newest operations, by method. A closed network shows those only to the owner.
+/// The gas of the successful calls among an object's newest operations, by method. A closed network
+/// shows those only to the owner.
 fn recent_costs(session: &Session, object: &Known) -> BTreeMap<u32, Vec<u64>> {
     let before = Some(Decimal(u64::MAX));
-    let query = OperationsQuery { object: session.show(&object.address).into(), from: None, before, limit: None };
+    let query = OperationsQuery {
+        object: session.show(&object.address).into(),
+        from: None,
+        before,
+        limit: None,
+    };
     let records = session.remote.call::<methods::GetOperations>(&query).map(|page| page.operations);
     let mut costs: BTreeMap<u32, Vec<u64>> = BTreeMap::new();
     for record in records.unwrap_or_default() {
@@ -115,11 +141,14 @@ fn average(all: &[u64]) -> Option<u64> {
     all.iter().copied().fold(0, u64::saturating_add).checked_div(all.len() as u64)
 }
 
-/// How many calls of `each` gas an object can still accept from members, and how many from guests, rounded down to two digits.
+/// How many calls of `each` gas an object can still accept from members, and how many from guests,
+/// rounded down to two digits.
 fn calls_left(info: &GasInfo, each: u64) -> [u64; 2] {
     [(info.member_rate.0, 0), (info.guests_rate.0, info.kept.0)].map(|(rate, kept)| {
         let spare = info.balance.0.saturating_sub(kept).checked_sub(CALL_GAS).filter(|_| rate > 0);
-        let count = spare.and_then(|spare| spare.checked_div(each)).map_or(0, |count| count.saturating_add(1));
+        let count = spare
+            .and_then(|spare| spare.checked_div(each))
+            .map_or(0, |count| count.saturating_add(1));
         let step = 10u64.saturating_pow(count.checked_ilog10().unwrap_or(0).saturating_sub(1));
         count.saturating_sub(count.checked_rem(step).unwrap_or(0))
     })
@@ -127,12 +156,21 @@ fn calls_left(info: &GasInfo, each: u64) -> [u64; 2] {
 
 /// Names the command that buys an object as much gas as a new one gets.
 fn refill(session: &Session, info: &GasInfo) -> String {
-    let price = session.price_of_gas(FIRST_GAS).map_or("MONEY".to_owned(), |price| price.to_string());
-    format!("Anybody can refill it: smt-node object fund {} --gas {price}", one_line(&info.sponsor.0))
+    let price =
+        session.price_of_gas(FIRST_GAS).map_or("MONEY".to_owned(), |price| price.to_string());
+    format!(
+        "Anybody can refill it: smt-node object fund {} --gas {price}",
+        one_line(&info.sponsor.0)
+    )
 }
 
-/// Why an object may not pay for the signer's call. A simulation does not check that, and no node tells who is a member.
-pub(super) fn warning(session: &Session, signer: &Signing, object: &Known) -> Result<Option<String>, Failure> {
+/// Why an object may not pay for the signer's call. A simulation does not check that, and no node
+/// tells who is a member.
+pub(super) fn warning(
+    session: &Session,
+    signer: &Signing,
+    object: &Known,
+) -> Result<Option<String>, Failure> {
     let info = session.gas(&object.address)?;
     if info.balance.0 < CALL_GAS {
         return Ok(Some(format!(
@@ -142,19 +180,28 @@ pub(super) fn warning(session: &Session, signer: &Signing, object: &Known) -> Re
     }
     let key = session.show(&signer.key.public().address());
     let is_owner = !object.info.sealed && object.info.owner == Some(key.into());
-    let text = "the object has no gas for guests, so the call needs --own-gas unless your key is a member";
+    let text =
+        "the object has no gas for guests, so the call needs --own-gas unless your key is a member";
     Ok((!is_owner && calls_left(&info, 1)[1] == 0).then(|| text.to_owned()))
 }
 
-/// If an object has not paid for a call, replaces the node's general advice with commands for this object.
+/// If an object has not paid for a call, replaces the node's general advice with commands for this
+/// object.
 pub(super) fn advise(session: &Session, object: &Address, mut failure: Failure) -> Failure {
-    let is_unpaid = [ErrorKind::NoGas, ErrorKind::RateUsedUp].iter().any(|kind| failure.kind == kind.word());
+    let is_unpaid =
+        [ErrorKind::NoGas, ErrorKind::RateUsedUp].iter().any(|kind| failure.kind == kind.word());
     let is_unpaid = is_unpaid && failure.fields.get("refused") != Some(&json!(true));
     let Some(Ok(info)) = is_unpaid.then(|| session.gas(object)) else { return failure };
     let remedy = match failure.fields.get("retry_after_ms").and_then(Value::as_u64) {
-        Some(wait_ms) => format!("Repeat the command in {} s, or give it a longer --timeout.", wait_ms.div_ceil(1_000)),
+        Some(wait_ms) => format!(
+            "Repeat the command in {} s, or give it a longer --timeout.",
+            wait_ms.div_ceil(1_000)
+        ),
         None if failure.message.contains("object fund") => refill(session, &info),
-        None => format!("Its owner can raise the rate with `smt-node object sponsor {}`.", one_line(&info.sponsor.0)),
+        None => format!(
+            "Its owner can raise the rate with `smt-node object sponsor {}`.",
+            one_line(&info.sponsor.0)
+        ),
     };
     let cause = failure.message.split(". ").next().unwrap_or_default();
     failure.message = format!("{cause}.\n{remedy}\nTo pay for the call yourself, add --own-gas.");
@@ -166,7 +213,11 @@ fn rates_text(Rates { member, guests }: Rates) -> String {
     format!("{member} gas a second for each member, and {guests} for all guests together")
 }
 
-pub(super) fn sponsor(session: &Session, signer: &Signing, flags: &Sponsor) -> Result<Report, Failure> {
+pub(super) fn sponsor(
+    session: &Session,
+    signer: &Signing,
+    flags: &Sponsor,
+) -> Result<Report, Failure> {
     session.need_prices()?;
     let object = session.find(&flags.object)?;
     if object.info.program.is_none() {
@@ -175,20 +226,34 @@ pub(super) fn sponsor(session: &Session, signer: &Signing, flags: &Sponsor) -> R
     check_owner(session, signer, &object)?;
     session.check_shard(&object.address)?;
     let old = session.gas(&object.address)?;
-    let rates =
-        Rates { member: flags.member.unwrap_or(old.member_rate.0), guests: flags.guests.unwrap_or(old.guests_rate.0) };
+    let rates = Rates {
+        member: flags.member.unwrap_or(old.member_rate.0),
+        guests: flags.guests.unwrap_or(old.guests_rate.0),
+    };
     let text = rates_text(rates);
-    let question = format!("The object is sealed, so its rates can never be lowered. Let it spend {text}?");
+    let question =
+        format!("The object is sealed, so its rates can never be lowered. Let it spend {text}?");
     provide_gas(session, signer, (object.info.sealed.then_some(question.as_str()), flags.yes))?;
     set_rates(session, signer, &object.address, rates)?;
-    let json = json!({ "member_rate": Decimal(rates.member), "guests_rate": Decimal(rates.guests) });
+    let json =
+        json!({ "member_rate": Decimal(rates.member), "guests_rate": Decimal(rates.guests) });
     Ok(Report::new(format!("the object spends at most {text}"), json))
 }
 
 /// Sets what an object spends on its callers, on a network with prices.
-pub(super) fn set_rates(session: &Session, signer: &Signing, object: &Address, rates: Rates) -> Result<(), Failure> {
+pub(super) fn set_rates(
+    session: &Session,
+    signer: &Signing,
+    object: &Address,
+    rates: Rates,
+) -> Result<(), Failure> {
     if session.prices().is_some() {
-        call(session, signer, RegistryMethod::SetRates, &(bytes(&object.0), rates.member, rates.guests))?;
+        call(
+            session,
+            signer,
+            RegistryMethod::SetRates,
+            &(bytes(&object.0), rates.member, rates.guests),
+        )?;
     }
     Ok(())
 }
@@ -204,7 +269,8 @@ pub(super) fn warn_if_shared(session: &Session, object: &Address) -> Result<(), 
     let GasInfo { address, sponsor, .. } = session.gas(object)?;
     if sponsor != address {
         say(&format!(
-            "The object uses the gas of {sponsor}. Afterwards it needs its own: `object fund {address} --gas MONEY`."
+            "The object uses the gas of {sponsor}. Afterwards it needs its own: `object fund \
+             {address} --gas MONEY`."
         ));
     }
     Ok(())

@@ -5,7 +5,9 @@ use super::entries::{Place, within};
 use super::session::{Known, Session, method, usage};
 use serde_json::{Value, json};
 use smt_api::methods;
-use smt_api::schema::{AnswerEvent, ObjectStateQuery, OperationRecord, OperationsQuery, Origin, ReplayQuery, Touched};
+use smt_api::schema::{
+    AnswerEvent, ObjectStateQuery, OperationRecord, OperationsQuery, Origin, ReplayQuery, Touched,
+};
 use smt_api::values::{self, shortened, text};
 use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_base::output::{self, Failure, Report, one_line, say};
@@ -19,7 +21,8 @@ const LOOK: Duration = Duration::from_millis(100);
 
 /// Prints a line at once, also an empty one. Fails when nobody reads any more.
 fn print(line: &str) -> Result<(), Failure> {
-    output::print(&format!("{line}\n")).map_err(|error| Failure::file("standard output".as_ref(), &error))
+    output::print(&format!("{line}\n"))
+        .map_err(|error| Failure::file("standard output".as_ref(), &error))
 }
 
 /// Tells the user once for each outage that the output is out of date.
@@ -40,47 +43,67 @@ impl Outage {
     }
 }
 
-/// Subscribes to a topic and yields its events. A failure just ends them, because the caller then sends a plain request, which reports it.
+/// Subscribes to a topic and yields its events. A failure just ends them, because the caller then
+/// sends a plain request, which reports it.
 fn events(session: &Session, topic: &Value) -> impl Iterator<Item = AnswerEvent> + use<> {
-    let mut events = session.remote.connection().and_then(|connection| block_on(connection.subscribe(topic))).ok();
-    std::iter::from_fn(move || serde_json::from_value(block_on(events.as_mut()?.next())?.ok()?).ok())
+    let mut events = session
+        .remote
+        .connection()
+        .and_then(|connection| block_on(connection.subscribe(topic)))
+        .ok();
+    std::iter::from_fn(move || {
+        serde_json::from_value(block_on(events.as_mut()?.next())?.ok()?).ok()
+    })
 }
 
 pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
     let method = method(&object.description, &flags.method)?;
     if method.kind != MethodKind::Getter {
-        return Err(usage(format!("{} changes the object: only methods that read can be watched", method.name)));
+        return Err(usage(format!(
+            "{} changes the object: only methods that read can be watched",
+            method.name
+        )));
     }
     let arguments = values::arguments(method, &flags.arguments, session.hrp).map_err(usage)?;
     let (address, encoded) = (session.show(&object.address), hex::encode(&arguments));
-    let topic =
-        json!({ "topic": "answer", "address": address, "method": method.id, "arguments": encoded, "patches": true });
+    let topic = json!({ "topic": "answer", "address": address, "method": method.id, "arguments": encoded, "patches": true });
     let (mut last, mut outage) = (None, Outage::default());
     loop {
         match session.ask(&object, method, arguments.clone(), false) {
             Ok(first) => {
                 outage.end();
                 let later = std::iter::once_with(|| events(session, &topic)).flatten();
-                let later = later.map_while(|event| Some(values::read(&method.returns, &event.answer?.0, session.hrp)));
+                let later = later.map_while(|event| {
+                    Some(values::read(&method.returns, &event.answer?.0, session.hrp))
+                });
                 for answer in std::iter::once(first).chain(later) {
                     if last.as_ref() != Some(&answer) {
-                        print(&if as_json { answer.to_string() } else { text(&method.returns, &answer) })?;
+                        print(&if as_json {
+                            answer.to_string()
+                        } else {
+                            text(&method.returns, &answer)
+                        })?;
                         last = Some(answer);
                     }
                 }
             }
-            Err(failure) if failure.exit == smt_base::output::Exit::Unfinished => outage.begin(&failure.message),
+            Err(failure) if failure.exit == smt_base::output::Exit::Unfinished => {
+                outage.begin(&failure.message)
+            }
             Err(failure) => return Err(failure),
         }
         std::thread::sleep(LOOK);
     }
 }
 
-/// An argument for people. Of a long string of bytes, such as a part of a module, they see only the length.
+/// An argument for people. Of a long string of bytes, such as a part of a module, they see only the
+/// length.
 fn argument(value: &Value, named: &Named) -> String {
     match (value, &named.of) {
-        (Value::String(hex), Type::Plain(Plain::Bytes)) if hex.len() > 128 => format!("<{} bytes>", hex.len() / 2),
+        (Value::String(hex), Type::Plain(Plain::Bytes)) if hex.len() > 128 => {
+            format!("<{} bytes>", hex.len() / 2)
+        }
         _ => value.to_string(),
     }
 }
@@ -91,7 +114,12 @@ pub(super) fn line(session: &Session, object: &Known, record: &OperationRecord) 
 }
 
 /// An operation for people. `show` formats each value.
-fn operation(session: &Session, object: &Known, record: &OperationRecord, show: fn(&str) -> String) -> String {
+fn operation(
+    session: &Session,
+    object: &Known,
+    record: &OperationRecord,
+    show: fn(&str) -> String,
+) -> String {
     let is_bare_reply = record.origin == Origin::Reply && record.method == 0;
     let method = object.description.method(record.method).filter(|_| !is_bare_reply);
     let call = method.map_or_else(
@@ -124,31 +152,51 @@ fn operation(session: &Session, object: &Known, record: &OperationRecord, show: 
         }
         (None, None) => String::new(),
     };
-    let money = record.amount.filter(|amount| amount.0 > 0 && !(method.is_some() && record.origin == Origin::Payment));
+    let money = record
+        .amount
+        .filter(|amount| amount.0 > 0 && !(method.is_some() && record.origin == Origin::Payment));
     let money = money.map(|amount| format!(" with {amount}")).unwrap_or_default();
     let what = match record.origin {
         // The record has neither the arguments nor the answer of such a call.
         Origin::Call => {
-            format!("call within an operation of another object: {}", method.map_or(&call, |method| &method.name))
+            format!(
+                "call within an operation of another object: {}",
+                method.map_or(&call, |method| &method.name)
+            )
         }
         Origin::Reply => format!("reply{money}: {call} -> {outcome}"),
         _ => format!("{call}{money} -> {outcome}"),
     };
     let payer = if record.payer.is_some() { " of the caller" } else { "" };
     let gas = record.gas.map(|gas| format!("  ({gas} gas{payer})"));
-    let mut lines = vec![format!("{}  {}  {what}{}", record.ordinal.0, record.caller.0, gas.unwrap_or_default())];
+    let mut lines = vec![format!(
+        "{}  {}  {what}{}",
+        record.ordinal.0,
+        record.caller.0,
+        gas.unwrap_or_default()
+    )];
     let log = record.log.iter().flatten().map(|line| format!("    {line}"));
     let events = record.events.iter().flatten();
     let event = events.map(|event| {
         // An object that this one has called has declarations of its own.
-        let declared = object.description.event(&event.name).filter(|_| event.object == record.object);
-        let read = declared.map(|declared| values::read(&declared.of, &event.value.0, session.hrp).to_string());
-        format!("    event {}: {}", event.name, show(&read.unwrap_or_else(|| hex::encode(&event.value.0))))
+        let declared =
+            object.description.event(&event.name).filter(|_| event.object == record.object);
+        let read = declared
+            .map(|declared| values::read(&declared.of, &event.value.0, session.hrp).to_string());
+        format!(
+            "    event {}: {}",
+            event.name,
+            show(&read.unwrap_or_else(|| hex::encode(&event.value.0)))
+        )
     });
     let sent = record.sent.iter().flatten().map(|sent| match sent.method {
-        _ if sent.reply == Some(true) && sent.amount.0 > 0 => format!("    returned {} to {}", sent.amount, sent.to.0),
+        _ if sent.reply == Some(true) && sent.amount.0 > 0 => {
+            format!("    returned {} to {}", sent.amount, sent.to.0)
+        }
         _ if sent.reply == Some(true) => format!("    replied to {}", sent.to.0),
-        Some(method) if sent.amount.0 > 0 => format!("    sent {} for method {method} to {}", sent.amount, sent.to.0),
+        Some(method) if sent.amount.0 > 0 => {
+            format!("    sent {} for method {method} to {}", sent.amount, sent.to.0)
+        }
         Some(method) => format!("    sent a message for method {method} to {}", sent.to.0),
         None => format!("    paid {} to {}", sent.amount.0, sent.to.0),
     });
@@ -171,7 +219,11 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
             Ok(page) => {
                 outage.end();
                 for record in &page.operations {
-                    print(&if as_json { json!(record).to_string() } else { line(session, &object, record) })?;
+                    print(&if as_json {
+                        json!(record).to_string()
+                    } else {
+                        line(session, &object, record)
+                    })?;
                 }
                 if query.from.replace(page.next) != Some(page.next) {
                     continue;
@@ -180,7 +232,9 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
                     return Ok(Report::new("", json!({})));
                 }
             }
-            Err(failure) if failure.exit == smt_base::output::Exit::Unfinished => outage.begin(&failure.message),
+            Err(failure) if failure.exit == smt_base::output::Exit::Unfinished => {
+                outage.begin(&failure.message)
+            }
             Err(failure) => return Err(failure),
         }
         std::thread::sleep(LOOK);
@@ -203,12 +257,18 @@ fn entry(session: &Session, object: &Known, touched: &Touched) -> String {
 
 pub(super) fn replay(session: &Session, flags: &Replay) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
-    let query = ReplayQuery { object: AddressText(session.show(&object.address)), ordinal: Decimal(flags.ordinal) };
+    let query = ReplayQuery {
+        object: AddressText(session.show(&object.address)),
+        ordinal: Decimal(flags.ordinal),
+    };
     let found = session.remote.call::<methods::ReplayOperation>(&query)?;
     let first = operation(session, &object, &found.operation, str::to_owned);
     let touched = found.touched.iter().map(|touched| one_line(&entry(session, &object, touched)));
-    let lines: Vec<String> =
-        [first].into_iter().chain(touched).chain([format!("  fuel     {}", found.fuel.0)]).collect();
+    let lines: Vec<String> = [first]
+        .into_iter()
+        .chain(touched)
+        .chain([format!("  fuel     {}", found.fuel.0)])
+        .collect();
     Ok(Report::new(lines.join("\n"), json!(found)))
 }
 
@@ -222,10 +282,12 @@ pub(super) fn state(session: &Session, flags: &State, as_json: bool) -> Result<R
     let field = flags.field.as_ref().map(find).transpose()?;
     let mut last = flags.field.clone().map(String::into_bytes);
     loop {
-        let query = ObjectStateQuery::page(AddressText(session.show(&address)), last.clone().map(HexBytes));
+        let query =
+            ObjectStateQuery::page(AddressText(session.show(&address)), last.clone().map(HexBytes));
         let mut entries = session.remote.call::<methods::GetObjectState>(&query)?.entries;
         entries.retain(|entry| {
-            Some(&entry.key.0) > last.as_ref() && field.is_none_or(|field| within(field, &entry.key.0).is_some())
+            Some(&entry.key.0) > last.as_ref()
+                && field.is_none_or(|field| within(field, &entry.key.0).is_some())
         });
         if entries.is_empty() {
             return Ok(Report::new("", json!({})));

@@ -1,7 +1,7 @@
 //! `smt-node object new`: the folder of a new program.
 //!
-//! A program on its own gets a copy of the SDK. Within a Cargo workspace it becomes a member, and all members share one SDK, because cargo refuses
-//! two packages of one name.
+//! A program on its own gets a copy of the SDK. Within a Cargo workspace it becomes a member, and
+//! all members share one SDK, because cargo refuses two packages of one name.
 
 use super::cli::Template;
 use super::files::relative;
@@ -37,15 +37,24 @@ struct Workspace {
 pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failure> {
     let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let is_good = name.starts_with(|first: char| first.is_ascii_alphabetic())
-        && name.chars().all(|letter| letter.is_ascii_alphanumeric() || ['-', '_'].contains(&letter));
+        && name
+            .chars()
+            .all(|letter| letter.is_ascii_alphanumeric() || ['-', '_'].contains(&letter));
     if !is_good {
-        return Err(usage("a program's name has letters, digits, - and _, and begins with a letter"));
+        return Err(usage(
+            "a program's name has letters, digits, - and _, and begins with a letter",
+        ));
     }
     if name.replace('_', "-").starts_with(PACKAGE) {
-        return Err(usage(format!("names that begin with {PACKAGE} belong to the SDK: choose another name")));
+        return Err(usage(format!(
+            "names that begin with {PACKAGE} belong to the SDK: choose another name"
+        )));
     }
     if folder.exists() {
-        return Err(usage(format!("the folder {} exists already: choose another name", folder.display())));
+        return Err(usage(format!(
+            "the folder {} exists already: choose another name",
+            folder.display()
+        )));
     }
     let above = Path::new(".").join(folder).with_file_name("");
     let real = std::fs::create_dir_all(&above).and_then(|()| above.canonicalize());
@@ -56,11 +65,15 @@ pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failur
         Template::Vote => format!("(cd {word} && npm install && npm run keys) && "),
         _ => String::new(),
     };
-    let mut human = format!("{shown}/src/lib.rs is your program. Next: {keys}smt-node object dev {word}");
+    let mut human =
+        format!("{shown}/src/lib.rs is your program. Next: {keys}smt-node object dev {word}");
     let (sdk, end) = if let Some((root, workspace)) = workspace_around(&real) {
         human.insert_str(
             0,
-            &format!("{name} is a member of the workspace in {}, and shares its SDK.\n", root.display()),
+            &format!(
+                "{name} is a member of the workspace in {}, and shares its SDK.\n",
+                root.display()
+            ),
         );
         (join(root, &workspace, &real)?, "")
     } else {
@@ -68,14 +81,16 @@ pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failur
         (r#"path = "sdk""#.to_owned(), "\n[workspace]\n")
     };
     for (path, text) in sources(&format!("examples/{template:?}").to_lowercase()) {
-        let text = if path == "Cargo.toml" { manifest(text, name, &sdk) + end } else { text.to_owned() };
+        let text =
+            if path == "Cargo.toml" { manifest(text, name, &sdk) + end } else { text.to_owned() };
         write(folder, path, &text)?;
     }
     write(folder, ".gitignore", IGNORED)?;
     Ok(Report::new(human, json!({ "folder": folder })))
 }
 
-/// An example's manifest, for a package of the user's. `sdk` is the entry of the dependency that says where the SDK is.
+/// An example's manifest, for a package of the user's. `sdk` is the entry of the dependency that
+/// says where the SDK is.
 fn manifest(example: &str, name: &str, sdk: &str) -> String {
     let line = |line: &str| match line.split(" = ").next() {
         Some("name") => format!("name = {}\n", quoted(name)),
@@ -92,15 +107,21 @@ fn copy_sdk(to: &Path) -> Result<(), Failure> {
 
 /// The workspace that a new package in this folder belongs in, and its root.
 fn workspace_around(folder: &Path) -> Option<(&Path, Workspace)> {
-    let read = |root: &Path| toml::from_str::<Manifest>(&std::fs::read_to_string(root.join("Cargo.toml")).ok()?).ok();
-    let (root, Manifest { workspace }) = folder.ancestors().find_map(|root| Some((root, read(root)?)))?;
-    let is_excluded = workspace.exclude.iter().any(|excluded| folder.starts_with(root.join(excluded)));
-    // Readers of the README make their first program within the node's own sources, which have to stay as they are.
+    let read = |root: &Path| {
+        toml::from_str::<Manifest>(&std::fs::read_to_string(root.join("Cargo.toml")).ok()?).ok()
+    };
+    let (root, Manifest { workspace }) =
+        folder.ancestors().find_map(|root| Some((root, read(root)?)))?;
+    let is_excluded =
+        workspace.exclude.iter().any(|excluded| folder.starts_with(root.join(excluded)));
+    // Readers of the README make their first program within the node's own sources, which have to
+    // stay as they are.
     let is_ours = workspace.members.iter().any(|member| member == "sdk/object/macros");
     (!is_excluded && !is_ours).then_some((root, workspace))
 }
 
-/// Adds a package to a workspace. Returns how it depends on the SDK, which is copied unless the workspace has one.
+/// Adds a package to a workspace. Returns how it depends on the SDK, which is copied unless the
+/// workspace has one.
 fn join(root: &Path, workspace: &Workspace, folder: &Path) -> Result<String, Failure> {
     let known = if workspace.dependencies.contains_key(PACKAGE) {
         Some("workspace = true".to_owned())
@@ -108,10 +129,16 @@ fn join(root: &Path, workspace: &Workspace, folder: &Path) -> Result<String, Fai
         sdk_of_members(root, folder)
     };
     // Cargo knows whether the list of members covers the folder, and edits it if not.
-    let failed = |cause: &str| Failure::text(Exit::Failed, "build", format!("cargo new fails: {}", cause.trim_end()));
+    let failed = |cause: &str| {
+        Failure::text(Exit::Failed, "build", format!("cargo new fails: {}", cause.trim_end()))
+    };
+    let output = Command::new("cargo")
+        .current_dir(root)
+        .args(["new", "--quiet", "--lib", "--vcs=none"])
+        .arg(folder)
+        .output();
     let output =
-        Command::new("cargo").current_dir(root).args(["new", "--quiet", "--lib", "--vcs=none"]).arg(folder).output();
-    let output = output.map_err(|_| Failure::text(Exit::Failed, "build", toolchain::missing("cargo")))?;
+        output.map_err(|_| Failure::text(Exit::Failed, "build", toolchain::missing("cargo")))?;
     if !output.status.success() {
         return Err(failed(&String::from_utf8_lossy(&output.stderr)));
     }
@@ -124,12 +151,17 @@ fn join(root: &Path, workspace: &Workspace, folder: &Path) -> Result<String, Fai
 
 /// The dependency on the SDK that a member has, written for a package in `folder`.
 fn sdk_of_members(root: &Path, folder: &Path) -> Option<String> {
-    let output =
-        Command::new("cargo").current_dir(root).args(["metadata", "--no-deps", "--format-version=1"]).output().ok()?;
+    let output = Command::new("cargo")
+        .current_dir(root)
+        .args(["metadata", "--no-deps", "--format-version=1"])
+        .output()
+        .ok()?;
     let metadata: Value = serde_json::from_slice(&output.stdout).ok()?;
     let packages = metadata.get("packages")?.as_array()?;
-    let mut dependencies = packages.iter().filter_map(|package| package.get("dependencies")?.as_array()).flatten();
-    let sdk = dependencies.find(|dependency| dependency.get("name").is_some_and(|name| name == PACKAGE))?;
+    let mut dependencies =
+        packages.iter().filter_map(|package| package.get("dependencies")?.as_array()).flatten();
+    let sdk = dependencies
+        .find(|dependency| dependency.get("name").is_some_and(|name| name == PACKAGE))?;
     let text = |key: &str| sdk.get(key)?.as_str();
     match text("path") {
         Some(path) => Some(by_path(folder, path.as_ref())),
@@ -139,7 +171,8 @@ fn sdk_of_members(root: &Path, folder: &Path) -> Option<String> {
     }
 }
 
-/// A dependency of the package in `folder` on that in `other`. Both paths are absolute, and the dependency's is relative.
+/// A dependency of the package in `folder` on that in `other`. Both paths are absolute, and the
+/// dependency's is relative.
 fn by_path(folder: &Path, other: &Path) -> String {
     format!("path = {}", quoted(&relative(folder, other).to_string_lossy()))
 }
@@ -162,7 +195,9 @@ mod tests {
     fn members(manifest: &str, programs: &[&str]) -> Vec<String> {
         let root = tempfile::tempdir().unwrap();
         write(root.path(), "Cargo.toml", manifest).unwrap();
-        programs.iter().for_each(|program| _ = create(&root.path().join(program), Template::Counter).unwrap());
+        programs
+            .iter()
+            .for_each(|program| _ = create(&root.path().join(program), Template::Counter).unwrap());
         let output = Command::new("cargo")
             .current_dir(&root)
             .args(["metadata", "--no-deps", "--format-version=1"])
@@ -171,7 +206,8 @@ mod tests {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         let metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
         let packages = metadata["packages"].as_array().unwrap().iter();
-        let mut names: Vec<String> = packages.map(|package| package["name"].as_str().unwrap().to_owned()).collect();
+        let mut names: Vec<String> =
+            packages.map(|package| package["name"].as_str().unwrap().to_owned()).collect();
         names.sort();
         names
     }
@@ -180,9 +216,18 @@ mod tests {
     fn programs_of_one_workspace_share_one_sdk() {
         let all = ["a", "b", "smt-object", "smt-object-macros"];
         assert_eq!(members("[workspace]", &["a", "deep/er/b"]), all);
-        assert_eq!(members("[workspace]\nmembers = ['programs/*']", &["programs/a", "programs/b"]), all);
-        assert_eq!(members("[workspace]\nmembers = ['a', 'b']\nexclude = ['c']", &["a", "b", "c"]), all);
-        assert_eq!(members("[workspace.dependencies]\nsmt-object = '0.1'", &["a", "b"]), ["a", "b"]);
+        assert_eq!(
+            members("[workspace]\nmembers = ['programs/*']", &["programs/a", "programs/b"]),
+            all
+        );
+        assert_eq!(
+            members("[workspace]\nmembers = ['a', 'b']\nexclude = ['c']", &["a", "b", "c"]),
+            all
+        );
+        assert_eq!(
+            members("[workspace.dependencies]\nsmt-object = '0.1'", &["a", "b"]),
+            ["a", "b"]
+        );
     }
 
     #[test]
@@ -190,13 +235,19 @@ mod tests {
         for template in [Template::Chat, Template::Arena, Template::Queue, Template::Cards] {
             let root = tempfile::tempdir().unwrap();
             create(&root.path().join("mine"), template).unwrap();
-            let read = |name: &str| std::fs::read_to_string(root.path().join("mine").join(name)).unwrap();
-            for name in ["Cargo.toml", "src/lib.rs", "src/tests.rs", "package.json", "web/index.html"] {
+            let read =
+                |name: &str| std::fs::read_to_string(root.path().join("mine").join(name)).unwrap();
+            for name in
+                ["Cargo.toml", "src/lib.rs", "src/tests.rs", "package.json", "web/index.html"]
+            {
                 assert!(!read(name).contains("../"), "{template:?}: {name}");
             }
             let manifest: Value = toml::from_str(&read("Cargo.toml")).unwrap();
             assert_eq!(manifest["package"]["name"], "mine");
-            assert_eq!(manifest["package"]["metadata"]["smt"]["clients"]["typescript"], "web/generated");
+            assert_eq!(
+                manifest["package"]["metadata"]["smt"]["clients"]["typescript"],
+                "web/generated"
+            );
             assert_eq!(manifest["dependencies"][PACKAGE]["path"], "sdk");
         }
     }
@@ -221,9 +272,13 @@ mod tests {
     #[test]
     fn a_program_within_a_program_uses_its_sdk() {
         let root = tempfile::tempdir().unwrap();
-        ["a", "a/b"].iter().for_each(|program| _ = create(&root.path().join(program), Template::Counter).unwrap());
+        ["a", "a/b"]
+            .iter()
+            .for_each(|program| _ = create(&root.path().join(program), Template::Counter).unwrap());
         assert!(
-            std::fs::read_to_string(root.path().join("a/b/Cargo.toml")).unwrap().contains(r#"{ path = "../sdk" }"#)
+            std::fs::read_to_string(root.path().join("a/b/Cargo.toml"))
+                .unwrap()
+                .contains(r#"{ path = "../sdk" }"#)
         );
     }
 }

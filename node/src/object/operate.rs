@@ -1,5 +1,6 @@
-//! The key that signs, and its calls. `smt-client` signs each call once, for the pinned genesis, and keeps it in a journal until it has an
-//! outcome. If a command ends before that, the same command continues that call instead of signing a second one.
+//! The key that signs, and its calls. `smt-client` signs each call once, for the pinned genesis,
+//! and keeps it in a journal until it has an outcome. If a command ends before that, the same
+//! command continues that call instead of signing a second one.
 
 use super::cli::Signer;
 use super::session::{Session, usage};
@@ -39,7 +40,8 @@ pub(super) struct Signing {
     pub(super) key: SecretKey,
     /// The wallet whose journal records the key's payments.
     pub(super) wallet_dir: PathBuf,
-    /// For the key for objects alone, which may have no money: the passphrase of the wallet's key that then pays for its storage and gas.
+    /// For the key for objects alone, which may have no money: the passphrase of the wallet's key
+    /// that then pays for its storage and gas.
     pub(super) sponsor: Option<PassphraseSource>,
     connection: Connection,
     hrp: Hrp,
@@ -49,8 +51,9 @@ pub(super) struct Signing {
 }
 
 impl Signer {
-    /// The named key, or else the wallet's only key. On a development network the default is a key for objects alone, which needs no
-    /// passphrase. No recovery phrase restores that one, so it must own nothing on other networks.
+    /// The named key, or else the wallet's only key. On a development network the default is a key
+    /// for objects alone, which needs no passphrase. No recovery phrase restores that one, so it
+    /// must own nothing on other networks.
     pub(crate) fn key(&self, dir: &Path, hrp: Hrp) -> Result<SecretKey, Failure> {
         if self.is_key_for_objects(hrp) {
             return key_for_objects(dir);
@@ -72,10 +75,17 @@ impl Signing {
     /// The key that signs. On a closed network, the session logs in with it.
     pub(super) fn of(dir: PathBuf, session: &Session, signer: &Signer) -> Result<Signing, Failure> {
         let network = session.pinned()?;
-        let connection = session.remote.connection().map_err(failure)?.with_journal(&dir.join(JOURNAL_DIR)).into();
+        let connection = session
+            .remote
+            .connection()
+            .map_err(failure)?
+            .with_journal(&dir.join(JOURNAL_DIR))
+            .into();
         let hrp = network.hrp();
-        let (key, sponsor) =
-            (signer.key(&dir, hrp)?, signer.is_key_for_objects(hrp).then(|| signer.passphrase.clone()));
+        let (key, sponsor) = (
+            signer.key(&dir, hrp)?,
+            signer.is_key_for_objects(hrp).then(|| signer.passphrase.clone()),
+        );
         if network.genesis().is_closed() {
             session.remote.log_in(&key);
         }
@@ -93,9 +103,11 @@ impl Signing {
         Signing { connection: self.connection.with_own_gas(), ..self }
     }
 
-    /// Tells the user that the command signs, once. The key for objects needs no passphrase, so nothing else would show it.
+    /// Tells the user that the command signs, once. The key for objects needs no passphrase, so
+    /// nothing else would show it.
     pub(super) fn announce(&self, what: &str) {
-        self.announced.call_once(|| say(&format!("Signing {} with {}.", one_line(what), self.name)));
+        self.announced
+            .call_once(|| say(&format!("Signing {} with {}.", one_line(what), self.name)));
     }
 
     /// Calls a method that changes an object, or continues the equal call of an earlier command.
@@ -106,11 +118,13 @@ impl Signing {
     ) -> Result<Outcome, Failure> {
         let connection = self.connection.with_timeout(patience);
         let mut earlier = self.open_calls(&object)?;
-        let equal = earlier.iter().position(|call| call.method == method && call.arguments == arguments);
+        let equal =
+            earlier.iter().position(|call| call.method == method && call.arguments == arguments);
         let equal = equal.map(|place| earlier.remove(place));
         self.finish(&earlier, patience)?;
         let outcome = if let Some(call) = equal {
-            say("This goes on with the same call of an earlier command, whose outcome was not known.");
+            say("This goes on with the same call of an earlier command, whose outcome was not \
+                 known.");
             connection.finish_call(&call)
         } else {
             let object = smt_client::Address::new(self.hrp, object);
@@ -124,17 +138,22 @@ impl Signing {
         &self,
         (object, method, arguments): (Address, u32, &[u8]),
     ) -> Result<Simulation<Vec<u8>>, Failure> {
-        let (connection, object) = (self.connection.with_timeout(PATIENCE), smt_client::Address::new(self.hrp, object));
-        let object = smt_client::SharedObject::new(connection.as_async(), object, Some(&self.signer()));
+        let (connection, object) =
+            (self.connection.with_timeout(PATIENCE), smt_client::Address::new(self.hrp, object));
+        let object =
+            smt_client::SharedObject::new(connection.as_async(), object, Some(&self.signer()));
         block_on(object.simulate_cbor(method, arguments)).map_err(failure)
     }
 
     /// Publishes a program at a registry, unless it is published already.
     pub(super) fn publish(&self, registry: &Address, module: &[u8]) -> Result<Digest, Failure> {
         self.finish(&self.open_calls(registry)?, PATIENCE)?;
-        let (connection, registry) =
-            (self.connection.with_timeout(UPLOAD_PATIENCE), smt_client::Address::new(self.hrp, *registry));
-        let published = block_on(connection.as_async().publish_at(Some(registry), module, &self.signer()));
+        let (connection, registry) = (
+            self.connection.with_timeout(UPLOAD_PATIENCE),
+            smt_client::Address::new(self.hrp, *registry),
+        );
+        let published =
+            block_on(connection.as_async().publish_at(Some(registry), module, &self.signer()));
         published.map_err(|error| self.explain(error))
     }
 
@@ -145,20 +164,24 @@ impl Signing {
     /// This key's calls of an object that earlier commands have left without an outcome.
     fn open_calls(&self, object: &Address) -> Result<Vec<OpenCall>, Failure> {
         let mut calls = self.connection.open_calls().map_err(failure)?;
-        calls.retain(|call| call.object.raw() == *object && call.caller.raw() == self.key.public().address());
+        calls.retain(|call| {
+            call.object.raw() == *object && call.caller.raw() == self.key.public().address()
+        });
         Ok(calls)
     }
 
     /// Finishes earlier calls, so that none of them runs after a new one.
     fn finish(&self, calls: &[OpenCall], patience: Duration) -> Result<(), Failure> {
         for call in calls {
-            let earlier = format!("This key's earlier call of method {} of {}", call.method, call.object);
+            let earlier =
+                format!("This key's earlier call of method {} of {}", call.method, call.object);
             match self.connection.with_timeout(patience).finish_call(call) {
                 Ok(done) => say(&format!("{earlier} has run as operation {}.", done.ordinal)),
                 Err(error) if self.is_open(&error) => {
                     let text = format!(
-                        "{earlier} has no outcome yet, so the new call was not sent. Repeat the command when the node answers: it \
-                         finishes the earlier call first. That call has met this: {}",
+                        "{earlier} has no outcome yet, so the new call was not sent. Repeat the \
+                         command when the node answers: it finishes the earlier call first. That \
+                         call has met this: {}",
                         one_line(&error.message)
                     );
                     return Err(Failure::text(Exit::Unfinished, "unfinished", text));
@@ -169,9 +192,12 @@ impl Signing {
         Ok(())
     }
 
-    /// Whether the call that has failed is still in the journal. One whose outcome the nodes have forgotten is not.
+    /// Whether the call that has failed is still in the journal. One whose outcome the nodes have
+    /// forgotten is not.
     fn is_open(&self, error: &Error) -> bool {
-        let has_it = |calls: Vec<OpenCall>| calls.iter().any(|call| Some(&call.id) == error.details.get("id"));
+        let has_it = |calls: Vec<OpenCall>| {
+            calls.iter().any(|call| Some(&call.id) == error.details.get("id"))
+        };
         error.is(&["outcome_unknown"]) && self.connection.open_calls().map_or(true, has_it)
     }
 
@@ -182,7 +208,11 @@ impl Signing {
         let (exit, advice) = if self.is_open(&error) {
             (Exit::Unfinished, "the call may still run; repeat the command to continue it")
         } else {
-            (Exit::Failed, "the call may have run, and the same command would sign a new one: look at the object first")
+            (
+                Exit::Failed,
+                "the call may have run, and the same command would sign a new one: look at the \
+                 object first",
+            )
         };
         let text = format!("{}\n{advice}", one_line(&error.message));
         Failure::text(exit, &error.kind, text).with("id", error.details.get("id").cloned())
@@ -195,10 +225,14 @@ fn failure(error: Error) -> Failure {
         return usage(error.message);
     }
     // The library stops repeating at its timeout, but a rate recovers by itself.
-    let wait_ms =
-        error.details.get("retry_after_ms").and_then(|text| text.parse::<u64>().ok()).filter(|_| !error.refused);
+    let wait_ms = error
+        .details
+        .get("retry_after_ms")
+        .and_then(|text| text.parse::<u64>().ok())
+        .filter(|_| !error.refused);
     let exit = if error.retryable || wait_ms.is_some() { Exit::Unfinished } else { Exit::Failed };
-    let mut failure = Failure::foreign(exit, &error.kind, &error.message).with("refused", error.refused);
+    let mut failure =
+        Failure::foreign(exit, &error.kind, &error.message).with("refused", error.refused);
     failure.fields.extend(wait_ms.map(|wait| ("retry_after_ms".to_owned(), wait.into())));
     failure
 }

@@ -12,15 +12,23 @@ use smt_base::output::{Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, program_cost, units_for};
 use smt_types::{Address, Digest};
 
-pub(super) fn hand_over(session: &Session, signer: &Signing, flags: &HandOver) -> Result<Report, Failure> {
+pub(super) fn hand_over(
+    session: &Session,
+    signer: &Signing,
+    flags: &HandOver,
+) -> Result<Report, Failure> {
     let owner = account_of(&signer.wallet_dir, session.hrp, &flags.owner)?;
     let (object, effect) = confirm_hand_over(session, signer, &flags.object, &owner, flags.yes)?;
     let arguments = (bytes(&object.0), bytes(&owner.0));
     call_at(session.registry_for(&object), signer, RegistryMethod::HandOver, &arguments)?;
-    Ok(Report::new(effect, json!({ "object": session.show(&object), "owner": session.show(&owner) })))
+    Ok(Report::new(
+        effect,
+        json!({ "object": session.show(&object), "owner": session.show(&owner) }),
+    ))
 }
 
-/// Asks before an object changes its owner, and buys what that takes. Returns the object's address, and what to tell the user afterwards.
+/// Asks before an object changes its owner, and buys what that takes. Returns the object's address,
+/// and what to tell the user afterwards.
 pub(super) fn confirm_hand_over(
     session: &Session,
     signer: &Signing,
@@ -39,22 +47,30 @@ pub(super) fn confirm_hand_over(
     }
     let (kind, owner) = (if owner.is_object() { "object" } else { "key" }, session.show(owner));
     let question = format!(
-        "If you hand {name} over, the {kind} {owner} gets all your rights to it, its deposit and its gas. Only the new owner can give it \
-         back. Hand it over?"
+        "If you hand {name} over, the {kind} {owner} gets all your rights to it, its deposit and \
+         its gas. Only the new owner can give it back. Hand it over?"
     );
     provide(session, signer, (None, supplies), (Some(&question), yes))?;
     supplies.pass_on(session, signer, &object.address)?;
     Ok((object.address, format!("{name} belongs to {owner} now")))
 }
 
-/// The units that an object needs to pay for its program and keep its room to grow. It pays already unless its owner has published that.
-fn program_units(session: &Session, signer: &Signing, object: &Address, program: Digest) -> Result<u32, Failure> {
+/// The units that an object needs to pay for its program and keep its room to grow. It pays already
+/// unless its owner has published that.
+fn program_units(
+    session: &Session,
+    signer: &Signing,
+    object: &Address,
+    program: Digest,
+) -> Result<u32, Failure> {
     if !storage::may_hold(&session.quota(&signer.key.public().address())?, program) {
         return Ok(0);
     }
     say("After a hand-over, an object pays for its program with its own storage.");
-    let (quota, cost) = (session.quota(object)?, program_cost(session.module(program, object)?.len()));
-    // No more room is kept than a new object has, so a command that is repeated does not buy ever more.
+    let (quota, cost) =
+        (session.quota(object)?, program_cost(session.module(program, object)?.len()));
+    // No more room is kept than a new object has, so a command that is repeated does not buy ever
+    // more.
     let ample = units_for(quota.used_bytes.0.saturating_add(cost)).saturating_add(FIRST_UNITS - 1);
     Ok(units_for(cost).min(ample.saturating_sub(quota.units)))
 }

@@ -1,4 +1,5 @@
-//! Creates the shielded pool that a genesis names. Each step first looks at what is missing, so a repeated command continues the work.
+//! Creates the shielded pool that a genesis names. Each step first looks at what is missing, so a
+//! repeated command continues the work.
 
 use super::cli::Signer;
 use super::operate::{PATIENCE, Signing};
@@ -17,14 +18,15 @@ use smt_base::output::{Exit, Failure, say};
 use smt_genesis::shape::FAUCET_MAX;
 use smt_ledger::objects::{NO_ARGUMENTS, RegistryMethod};
 use smt_pool::{
-    ADD_KEY_PART, Data as _, FIRST_GAS, GUESTS_RATE, HEAD, Head, KeyFile, PROGRAM, first_units, program_hash,
+    ADD_KEY_PART, Data as _, FIRST_GAS, GUESTS_RATE, HEAD, Head, KeyFile, PROGRAM, first_units,
+    program_hash,
 };
 use smt_private::{NetworkPool, Node};
 use smt_types::Address;
 use std::path::Path;
 
-/// Creates the pool, gives it its first storage and gas, and stores its proving key there. Without flags it is the pool of a development
-/// network, which costs the user nothing.
+/// Creates the pool, gives it its first storage and gas, and stores its proving key there. Without
+/// flags it is the pool of a development network, which costs the user nothing.
 ///
 /// # Errors
 /// The file is not the key that the genesis names, or those of `object publish`.
@@ -38,11 +40,17 @@ pub fn create_pool(
     let session = Session::open(node.remote().clone(), choice)?;
     let address = session.show(&pool.address);
     let shard = pool.address.shard(session.info.level);
-    let text = format!("the pool lives in shard {shard}, so create it through a node of that shard (--rpc URL)");
+    let text = format!(
+        "the pool lives in shard {shard}, so create it through a node of that shard (--rpc URL)"
+    );
     let session = &session.near(Some(&address)).map_err(|_| usage(text))?;
     let (signer, yes) = match flags {
         Some(CreatePool { payer: Payer { from, key_file, passphrase }, yes, .. }) => {
-            let signer = Signer { from: from.clone(), key_file: key_file.clone(), passphrase: passphrase.clone() };
+            let signer = Signer {
+                from: from.clone(),
+                key_file: key_file.clone(),
+                passphrase: passphrase.clone(),
+            };
             (Signing::of(choice.dir()?, session, &signer)?, *yes)
         }
         None => (funded_by_faucet(session, node)?, true),
@@ -75,8 +83,14 @@ fn read_key(pool: &NetworkPool, file: Option<&Path>) -> Result<KeyFile, Failure>
     let key = key.map_err(|error| Failure::new(Exit::Failed, "bad_proving_key", &error))?;
     match file {
         _ if key.hash() == pool.terms.proving_key => Ok(key),
-        Some(_) => Err(Failure::text(Exit::Failed, "other_key", "this is not the proving key that the genesis names")),
-        None => Err(usage("name the file of the proving key that the network's description has as `pool_key`")),
+        Some(_) => Err(Failure::text(
+            Exit::Failed,
+            "other_key",
+            "this is not the proving key that the genesis names",
+        )),
+        None => Err(usage(
+            "name the file of the proving key that the network's description has as `pool_key`",
+        )),
     }
 }
 
@@ -86,17 +100,33 @@ fn missing_supplies(session: &Session, pool: &Address, key: &KeyFile) -> Result<
         return Ok(Supplies::default());
     }
     let units = first_units(key.parts().len()).saturating_sub(session.quota(pool)?.units);
-    Ok(Supplies { units, gas: if session.gas(pool)?.kept.0 < FIRST_GAS / 2 { FIRST_GAS } else { 0 } })
+    Ok(Supplies {
+        units,
+        gas: if session.gas(pool)?.kept.0 < FIRST_GAS / 2 { FIRST_GAS } else { 0 },
+    })
 }
 
 /// Sends the pool the parts of its proving key that it lacks.
-fn store_key(session: &Session, signer: &Signing, pool: &Address, key: &KeyFile) -> Result<(), Failure> {
+fn store_key(
+    session: &Session,
+    signer: &Signing,
+    pool: &Address,
+    key: &KeyFile,
+) -> Result<(), Failure> {
     let (object, arguments) = (session.show(pool).into(), HexBytes(NO_ARGUMENTS.to_vec()));
-    let query = ReadObject { object, method: HEAD, arguments, read: Some(ReadMode::Confirmed), after: None };
-    let head = Head::from_bytes(&session.remote.call::<methods::ReadObject>(&query)?.answer.0).unwrap_or_default();
+    let query = ReadObject {
+        object,
+        method: HEAD,
+        arguments,
+        read: Some(ReadMode::Confirmed),
+        after: None,
+    };
+    let head = Head::from_bytes(&session.remote.call::<methods::ReadObject>(&query)?.answer.0)
+        .unwrap_or_default();
     let (hashes, count) = (key.hashes(), key.parts().len());
     let stored = hashes.iter().position(|hash| *hash == head.missing_key).unwrap_or(0);
-    for ((part, rest), number) in key.parts().zip(hashes.iter().skip(1)).zip(0usize..).skip(stored) {
+    for ((part, rest), number) in key.parts().zip(hashes.iter().skip(1)).zip(0usize..).skip(stored)
+    {
         if number == stored || number.is_multiple_of(20) {
             say(&format!("The pool has {number} of the {count} parts of its proving key."));
         }

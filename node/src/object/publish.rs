@@ -14,7 +14,8 @@ use smt_api::values;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, one_line, say};
 use smt_ledger::objects::{
-    MAX_MODULE_BYTES, NO_ARGUMENTS, Plain, RegistryMethod, Type, program_cost, program_hash, units_for,
+    MAX_MODULE_BYTES, NO_ARGUMENTS, Plain, RegistryMethod, Type, program_cost, program_hash,
+    units_for,
 };
 use smt_types::address::Hrp;
 use smt_types::gas::LEAST_GAS;
@@ -31,15 +32,26 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
     let module = if flags.program.is_dir() {
         described(&flags.program)?.0
     } else {
-        durable::read(&flags.program, MAX_MODULE_BYTES).map_err(|error| Failure::file(&flags.program, &error))?
+        durable::read(&flags.program, MAX_MODULE_BYTES)
+            .map_err(|error| Failure::file(&flags.program, &error))?
     };
     let Some(object) = &flags.upgrade else {
-        return create_from(session, signer, (&module, &flags.arguments), &flags.supplies, flags.yes);
+        return create_from(
+            session,
+            signer,
+            (&module, &flags.arguments),
+            &flags.supplies,
+            flags.yes,
+        );
     };
     let object = session.find(object)?;
     check_owner(session, signer, &object)?;
     if object.info.sealed && object.info.program.is_some() {
-        return Err(Failure::text(Exit::Failed, "sealed", "the object is sealed: it keeps its program for ever"));
+        return Err(Failure::text(
+            Exit::Failed,
+            "sealed",
+            "the object is sealed: it keeps its program for ever",
+        ));
     }
     let preview = preview::upgrade(session, &object.address, &module)?;
     say(&preview.text);
@@ -58,7 +70,8 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
     ))
 }
 
-/// Publishes a program for an upgrade, and gives the object the storage and the gas that it lacks for that.
+/// Publishes a program for an upgrade, and gives the object the storage and the gas that it lacks
+/// for that.
 pub(super) fn prepare_upgrade(
     session: &Session,
     signer: &Signing,
@@ -71,16 +84,22 @@ pub(super) fn prepare_upgrade(
     if session.prices().is_some() {
         session.check_shard(object)?;
         let (quota, balance) = (session.quota(object)?, session.gas(object)?.balance.0);
-        let needed = quota.used_bytes.0.saturating_add(preview.growth_bytes).saturating_add(program_bytes);
+        let needed =
+            quota.used_bytes.0.saturating_add(preview.growth_bytes).saturating_add(program_bytes);
         supplies.units = units_for(needed).saturating_sub(quota.units);
-        supplies.gas = if balance < preview.gas { preview.gas.saturating_sub(balance).max(LEAST_GAS) } else { 0 };
+        supplies.gas = if balance < preview.gas {
+            preview.gas.saturating_sub(balance).max(LEAST_GAS)
+        } else {
+            0
+        };
     }
     provide(session, signer, (new, supplies), ask)?;
     upload(session, signer, new)?;
     supplies.pass_on(session, signer, object).map(|()| program_hash(module))
 }
 
-/// The module if the signer has to publish it. And the bytes of an object's quota that it takes, because it is not the signer's program.
+/// The module if the signer has to publish it. And the bytes of an object's quota that it takes,
+/// because it is not the signer's program.
 pub(super) fn standing<'a>(
     session: &Session,
     signer: &Signing,
@@ -90,24 +109,38 @@ pub(super) fn standing<'a>(
     if session.module(program, &session.registry()?).is_err() {
         return Ok((Some(module), 0));
     }
-    if session.prices().is_none() || session.quota(&signer.key.public().address())?.programs.contains(&program.into()) {
+    if session.prices().is_none()
+        || session.quota(&signer.key.public().address())?.programs.contains(&program.into())
+    {
         return Ok((None, 0));
     }
     let program_bytes = program_cost(module.len());
     let size = units(units_for(program_bytes));
-    say(&format!("Another key has published this program, so the object pays for it with {size} of its storage."));
+    say(&format!(
+        "Another key has published this program, so the object pays for it with {size} of its \
+         storage."
+    ));
     Ok((None, program_bytes))
 }
 
-pub(super) fn upload(session: &Session, signer: &Signing, module: Option<&[u8]>) -> Result<(), Failure> {
+pub(super) fn upload(
+    session: &Session,
+    signer: &Signing,
+    module: Option<&[u8]>,
+) -> Result<(), Failure> {
     let Some(module) = module else { return Ok(()) };
     signer.announce(CALLS);
     signer.publish(&session.registry()?, module).map(drop)
 }
 
 /// Creates another object of a published program.
-pub(super) fn create(session: &Session, signer: &Signing, flags: &Create) -> Result<Report, Failure> {
-    let program = Digest::from_hex(&flags.program).ok_or_else(|| usage("a program is named by 64 hex digits"))?;
+pub(super) fn create(
+    session: &Session,
+    signer: &Signing,
+    flags: &Create,
+) -> Result<Report, Failure> {
+    let program = Digest::from_hex(&flags.program)
+        .ok_or_else(|| usage("a program is named by 64 hex digits"))?;
     let module = session.module(program, &session.registry()?)?;
     create_from(session, signer, (&module, &flags.arguments), &flags.supplies, flags.yes)
 }
@@ -122,29 +155,44 @@ fn create_from(
 ) -> Result<Report, Failure> {
     let arguments = init_arguments(session, module, arguments)?;
     if session.prices().is_none() && (units.is_some() || gas.is_some()) {
-        say("--units and --gas have no effect, because storage and calls are free on this network.");
+        say(
+            "--units and --gas have no effect, because storage and calls are free on this network.",
+        );
     }
-    let supplies = Supplies { units: units.unwrap_or(FIRST_UNITS), gas: gas::first(session, *gas)? };
+    let supplies =
+        Supplies { units: units.unwrap_or(FIRST_UNITS), gas: gas::first(session, *gas)? };
     let object = deploy(session, signer, (module, &arguments), supplies, (None, yes))?;
     let (address, program) = (session.show(&object), program_hash(module).to_string());
     let (gas_lines, gas) = gas::summary(session, &object);
-    let lines = [("object", address.clone()), ("program", program.clone())].into_iter().chain(gas_lines);
-    Ok(Report::new(gas::labelled(lines), json!({ "object": address, "program": program, "gas": gas })))
+    let lines =
+        [("object", address.clone()), ("program", program.clone())].into_iter().chain(gas_lines);
+    Ok(Report::new(
+        gas::labelled(lines),
+        json!({ "object": address, "program": program, "gas": gas }),
+    ))
 }
 
 /// Checks a module and encodes the arguments of its `init`, before any money is locked for it.
-pub(super) fn init_arguments(session: &Session, module: &[u8], given: &[String]) -> Result<Vec<u8>, Failure> {
+pub(super) fn init_arguments(
+    session: &Session,
+    module: &[u8],
+    given: &[String],
+) -> Result<Vec<u8>, Failure> {
     let description = description_of(module)?;
     let Some(init) = description.init() else {
-        let text = format!("{} has no `#[init]`, so a new object takes no arguments", one_line(&description.name));
+        let text = format!(
+            "{} has no `#[init]`, so a new object takes no arguments",
+            one_line(&description.name)
+        );
         return if given.is_empty() { Ok(NO_ARGUMENTS.to_vec()) } else { Err(usage(text)) };
     };
-    values::arguments(init, given, session.hrp)
-        .map_err(|why| usage(format!("{why}. The arguments of `init` follow the program's folder, file or hash")))
+    values::arguments(init, given, session.hrp).map_err(|why| {
+        usage(format!("{why}. The arguments of `init` follow the program's folder, file or hash"))
+    })
 }
 
-/// Buys what is missing, publishes a program unless it is published, and creates an object with these supplies. If the object has to pay
-/// for its program, it gets the units for that too.
+/// Buys what is missing, publishes a program unless it is published, and creates an object with
+/// these supplies. If the object has to pay for its program, it gets the units for that too.
 pub(super) fn deploy(
     session: &Session,
     signer: &Signing,
@@ -152,7 +200,8 @@ pub(super) fn deploy(
     mut supplies: Supplies,
     ask: (Option<&str>, bool),
 ) -> Result<Address, Failure> {
-    let ((new, program_bytes), program) = (standing(session, signer, module)?, program_hash(module));
+    let ((new, program_bytes), program) =
+        (standing(session, signer, module)?, program_hash(module));
     supplies.units = supplies.units.saturating_add(units_for(program_bytes));
     provide(session, signer, (new, supplies), ask)?;
     upload(session, signer, new)?;
@@ -171,37 +220,53 @@ pub(super) fn deploy(
         check_created(session, signer, &object, program)?;
     }
     // `create` has moved those that `init` has filled.
-    let moved = session.prices().and_then(|_| session.quota(&object).ok()).map_or(1, |quota| quota.units);
+    let moved =
+        session.prices().and_then(|_| session.quota(&object).ok()).map_or(1, |quota| quota.units);
     supplies.units = supplies.units.saturating_sub(moved);
     // Repeating the command would create a second object, so it does not fail.
     if let Err(failure) = supplies.pass_on(session, signer, &object) {
         say(&format!(
-            "The object may lack storage and gas, which your key has kept. `object fund` buys more, and `object release` pays back \
-             your key's: {}",
+            "The object may lack storage and gas, which your key has kept. `object fund` buys \
+             more, and `object release` pays back your key's: {}",
             failure.message
         ));
     }
     Ok(object)
 }
 
-/// Fails unless the signed state shows the object as the signer's. An endpoint that named its own object would get the storage that the
-/// signer has paid for, and the users' payments. A development network without prices spares the wait.
-fn check_created(session: &Session, signer: &Signing, object: &Address, program: Digest) -> Result<(), Failure> {
+/// Fails unless the signed state shows the object as the signer's. An endpoint that named its own
+/// object would get the storage that the signer has paid for, and the users' payments. A
+/// development network without prices spares the wait.
+fn check_created(
+    session: &Session,
+    signer: &Signing,
+    object: &Address,
+    program: Digest,
+) -> Result<(), Failure> {
     let (address, key) = (session.show(object), session.show(&signer.key.public().address()));
     let why = match session.verified(&address, PATIENCE) {
-        Ok((Known { info, .. }, _)) if info.program == Some(program.into()) && info.owner == Some(key.into()) => {
+        Ok((Known { info, .. }, _))
+            if info.program == Some(program.into()) && info.owner == Some(key.into()) =>
+        {
             return Ok(());
         }
         Ok(_) => "it has another owner or program".to_owned(),
         Err(failure) => failure.message.clone(),
     };
-    let text =
-        format!("the node names {address} as the new object. Check that at another endpoint before you use it: {why}");
+    let text = format!(
+        "the node names {address} as the new object. Check that at another endpoint before you \
+         use it: {why}"
+    );
     Err(Failure::text(Exit::Failed, "not_shown", text))
 }
 
 /// Upgrades an object and waits until that is done.
-pub(super) fn upgrade(session: &Session, signer: &Signing, object: &Address, program: Digest) -> Result<(), Failure> {
+pub(super) fn upgrade(
+    session: &Session,
+    signer: &Signing,
+    object: &Address,
+    program: Digest,
+) -> Result<(), Failure> {
     call(session, signer, RegistryMethod::Upgrade, &(bytes(&object.0), bytes(&program.0)))?;
     let started = Instant::now();
     loop {
@@ -209,7 +274,8 @@ pub(super) fn upgrade(session: &Session, signer: &Signing, object: &Address, pro
         match (info.upgrade, info.upgrade_error) {
             (None, None) => return Ok(()),
             (None, Some(error)) => {
-                let text = format!("the upgrade has failed and changed nothing: {}", one_line(&error));
+                let text =
+                    format!("the upgrade has failed and changed nothing: {}", one_line(&error));
                 return Err(Failure::text(Exit::Failed, "upgrade_failed", text));
             }
             (Some(_), _) if started.elapsed() > UPGRADE_PATIENCE => {

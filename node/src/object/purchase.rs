@@ -1,8 +1,9 @@
 //! Buys storage and gas.
 //!
-//! Nothing is bought twice. The payments go through the wallet's journal, so a repeated command continues them. What a command passes on
-//! to an object is first bought for the signer's key, where a repeated command finds it. And the memo for storage names the size that the
-//! quota is to have, so the registry would return a second payment.
+//! Nothing is bought twice. The payments go through the wallet's journal, so a repeated command
+//! continues them. What a command passes on to an object is first bought for the signer's key,
+//! where a repeated command finds it. And the memo for storage names the size that the quota is to
+//! have, so the registry would return a second payment.
 
 use super::operate::{PATIENCE, Signing};
 use super::registry::{bytes, call, confirm};
@@ -11,7 +12,9 @@ use crate::wallet::commands::{balance_of, only_key, pay, signing_key};
 use smt_api::error::ErrorKind;
 use smt_base::output::{Exit, Failure, Reported, say};
 use smt_client::send::Request;
-use smt_ledger::objects::{MAX_MEMO_UNITS, RegistryMethod, funding_memo, gas_memo, price_of, program_cost, units_for};
+use smt_ledger::objects::{
+    MAX_MEMO_UNITS, RegistryMethod, funding_memo, gas_memo, price_of, program_cost, units_for,
+};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::gas::{CALL_GAS, LEAST_GAS};
@@ -19,7 +22,8 @@ use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Amount};
 use smt_wallet::IntoFailure;
 
-/// The gas that a key needs for the calls of one command, apart from an upload. Even the last call is accepted only with `CALL_GAS`.
+/// The gas that a key needs for the calls of one command, apart from an upload. Even the last call
+/// is accepted only with `CALL_GAS`.
 const COMMAND_GAS: u64 = CALL_GAS + 16_000_000;
 
 /// The gas of uploading and compiling a module, for each of its bytes, rounded up.
@@ -40,8 +44,15 @@ pub(super) struct Supplies {
 
 impl Supplies {
     /// Moves them from the signer's key to an object, on a network with prices.
-    pub(super) fn pass_on(self, session: &Session, signer: &Signing, object: &Address) -> Result<(), Failure> {
-        for (method, count) in [(RegistryMethod::Assign, self.units.into()), (RegistryMethod::GiveGas, self.gas)] {
+    pub(super) fn pass_on(
+        self,
+        session: &Session,
+        signer: &Signing,
+        object: &Address,
+    ) -> Result<(), Failure> {
+        for (method, count) in
+            [(RegistryMethod::Assign, self.units.into()), (RegistryMethod::GiveGas, self.gas)]
+        {
             if count > 0 && session.prices().is_some() {
                 call(session, signer, method, &(bytes(&object.0), count))?;
             }
@@ -50,8 +61,9 @@ impl Supplies {
     }
 }
 
-/// Says what a command needs, asks, and buys what the signer's key lacks: the gas for its own calls, the storage of a module that it will
-/// `upload`, and the `supplies` for an object. `question` is asked even if there is nothing to pay.
+/// Says what a command needs, asks, and buys what the signer's key lacks: the gas for its own
+/// calls, the storage of a module that it will `upload`, and the `supplies` for an object.
+/// `question` is asked even if there is nothing to pay.
 pub(super) fn provide(
     session: &Session,
     signer: &Signing,
@@ -72,16 +84,19 @@ pub(super) fn provide(
         let own = units_for(session.quota(&key)?.used_bytes.0.saturating_add(program_bytes));
         purchase.add_storage(session, own.saturating_add(supplies.units))?;
 
-        let module_gas = upload.map_or(0, |module| (module.len() as u64).saturating_mul(MODULE_BYTE_GAS));
+        let module_gas =
+            upload.map_or(0, |module| (module.len() as u64).saturating_mul(MODULE_BYTE_GAS));
         needed = COMMAND_GAS.saturating_add(module_gas).saturating_add(supplies.gas);
         if let Some(missing @ 1..) = needed.checked_sub(session.gas(&key)?.balance.0) {
-            say("Your key needs gas for its own calls. `object release --gas` pays back what they leave.");
+            say("Your key needs gas for its own calls. `object release --gas` pays back what \
+                 they leave.");
             // The surplus spares the next commands a payment.
             purchase.add_gas(session, session.price_of_gas(missing.saturating_add(CALL_GAS))?)?;
         }
     }
     purchase.make(session, signer, (question, yes))?.map_or(Ok(()), |payment| payment.note())?;
-    // The journal may have had an equal payment of an interrupted command, whose gas has been used since.
+    // The journal may have had an equal payment of an interrupted command, whose gas has been used
+    // since.
     if purchase.gas.is_some() && session.gas(&key)?.balance.0 < needed {
         let text = "the key still has too little gas. Repeat the command to buy what is missing";
         return Err(Failure::text(Exit::Unfinished, "not_funded", text));
@@ -90,7 +105,11 @@ pub(super) fn provide(
 }
 
 /// The same for a command that only makes calls with the key's own gas.
-pub(super) fn provide_gas(session: &Session, signer: &Signing, ask: (Option<&str>, bool)) -> Result<(), Failure> {
+pub(super) fn provide_gas(
+    session: &Session,
+    signer: &Signing,
+    ask: (Option<&str>, bool),
+) -> Result<(), Failure> {
     provide(session, signer, (None, Supplies::default()), ask)
 }
 
@@ -119,7 +138,8 @@ impl Purchase {
         let deposit = price_of(&prices, quota.units_in_use, missing).ok_or_else(|| {
             let left = prices.units_max.saturating_sub(quota.units_in_use);
             let text = format!(
-                "this shard cannot sell {missing} more units; it has {left} left. Ask for fewer, or use another shard"
+                "this shard cannot sell {missing} more units; it has {left} left. Ask for fewer, \
+                 or use another shard"
             );
             Failure::text(Exit::Failed, "shard_full", text)
         })?;
@@ -127,8 +147,9 @@ impl Purchase {
             return Err(usage(format!("this command buys quotas of up to {MAX_MEMO_UNITS} units")));
         }
         say(&format!(
-            "Buying {} of storage locks a deposit of {deposit}. The payment's fee is {}.\n\
-             The owner gets a deposit back with `object release` or `object remove`, unless the object is sealed.",
+            "Buying {} of storage locks a deposit of {deposit}. The payment's fee is {}.\nThe \
+             owner gets a deposit back with `object release` or `object remove`, unless the \
+             object is sealed.",
             units(missing),
             prices.fee
         ));
@@ -139,20 +160,26 @@ impl Purchase {
     /// Adds gas for an amount, and tells the user how much that is.
     pub(super) fn add_gas(&mut self, session: &Session, amount: Amount) -> Result<(), Failure> {
         let gas = gas_for(session, amount, session.gas(&self.holder)?.balance.0)?;
-        say(&format!("Buying {gas} gas costs {amount}. The payment's fee is {}.", session.need_prices()?.fee));
+        say(&format!(
+            "Buying {gas} gas costs {amount}. The payment's fee is {}.",
+            session.need_prices()?.fee
+        ));
         self.gas = Some(amount);
         Ok(())
     }
 
-    /// Asks, pays with the signer's key or its sponsor, and waits for the registry's answers. Until the caller notes the payment for gas
-    /// that this returns, an equal purchase continues that payment.
+    /// Asks, pays with the signer's key or its sponsor, and waits for the registry's answers. Until
+    /// the caller notes the payment for gas that this returns, an equal purchase continues that
+    /// payment.
     pub(super) fn make(
         &self,
         session: &Session,
         signer: &Signing,
         (question, yes): (Option<&str>, bool),
     ) -> Result<Option<Box<dyn Reported>>, Failure> {
-        let storage = self.storage.map(|(deposit, target)| (deposit, funding_memo(&self.holder, Some(target))));
+        let storage = self
+            .storage
+            .map(|(deposit, target)| (deposit, funding_memo(&self.holder, Some(target))));
         let gas = self.gas.map(|amount| (amount, gas_memo(&self.holder)));
         let total = with_fees(session, storage.iter().chain(&gas));
         let offer = (total > 0).then(|| format!("Pay {total} in all?"));
@@ -162,14 +189,21 @@ impl Purchase {
             return Ok(None);
         }
         // Computed here, so that a node cannot name another payee.
-        let payee = if self.holder.is_object() { session.registry_for(&self.holder) } else { session.registry()? };
+        let payee = if self.holder.is_object() {
+            session.registry_for(&self.holder)
+        } else {
+            session.registry()?
+        };
         let network = session.pinned()?;
-        // A payment that an interrupted command has signed is continued, and its money may have left already.
+        // A payment that an interrupted command has signed is continued, and its money may have
+        // left already.
         let can_pay = |payer: &Address| {
             let open = network.journal(*payer).open_entries().map_err(IntoFailure::into_failure)?;
             let is_new = |(amount, memo): &&(Amount, String)| {
                 let mut signed = open.iter().map(|entry| &entry.signed.payment);
-                !signed.any(|old| (old.payee, old.amount, &old.memo[..]) == (payee, *amount, memo.as_bytes()))
+                !signed.any(|old| {
+                    (old.payee, old.amount, &old.memo[..]) == (payee, *amount, memo.as_bytes())
+                })
             };
             let due = with_fees(session, storage.iter().chain(&gas).filter(is_new));
             Ok(balance_of(&session.remote, &session.show(payer))? >= due)
@@ -181,9 +215,16 @@ impl Purchase {
         }
         let buy = |(amount, memo): (Amount, String)| {
             let request = Request::new(payee, amount, memo.into_bytes());
-            match pay(network, &session.remote, sponsor.as_ref().unwrap_or(&signer.key), &request, PATIENCE) {
+            match pay(
+                network,
+                &session.remote,
+                sponsor.as_ref().unwrap_or(&signer.key),
+                &request,
+                PATIENCE,
+            ) {
                 Ok((paid, _)) => Ok(paid.reported),
-                // Somebody else has bought the units meanwhile, and the registry returns the deposit.
+                // Somebody else has bought the units meanwhile, and the registry returns the
+                // deposit.
                 Err(mut refused) if refused.kind == "already_funded" => Ok(refused.reported.take()),
                 Err(failure) => Err(failure),
             }
@@ -191,15 +232,16 @@ impl Purchase {
         if let Some((payment, (_, target))) = storage.zip(self.storage) {
             buy(payment)?.map_or(Ok(()), |payment| payment.note())?;
             if session.quota(&self.holder)?.units < target {
-                let text = "the price has risen, so the deposit has bought fewer units. Repeat the command to buy what is missing";
+                let text = "the price has risen, so the deposit has bought fewer units. Repeat \
+                            the command to buy what is missing";
                 return Err(Failure::text(Exit::Unfinished, "not_funded", text));
             }
         }
         gas.map_or(Ok(None), buy).map_err(|mut failure| {
             if let Some((deposit, _)) = self.storage {
                 failure.message.push_str(&format!(
-                    "\nThe storage is bought, with a deposit of {deposit}. Repeat the command for the gas, or let the owner get the \
-                     deposit back: smt-node object release {}",
+                    "\nThe storage is bought, with a deposit of {deposit}. Repeat the command for \
+                     the gas, or let the owner get the deposit back: smt-node object release {}",
                     session.show(&self.holder)
                 ));
                 return failure.with("deposit", deposit.to_string());
@@ -210,14 +252,22 @@ impl Purchase {
 
     /// Says what to do if the key lacks money.
     fn too_poor(&self, session: &Session, signer: &Signing, total: u64) -> Failure {
-        let (key, holder) = (session.show(&signer.key.public().address()), session.show(&self.holder));
-        let faucet = if session.hrp == Hrp::Main { String::new() } else { format!(" (smt-node wallet faucet {key})") };
-        let units = self.storage.map(|(_, target)| format!(" --units {target}")).unwrap_or_default();
+        let (key, holder) =
+            (session.show(&signer.key.public().address()), session.show(&self.holder));
+        let faucet = if session.hrp == Hrp::Main {
+            String::new()
+        } else {
+            format!(" (smt-node wallet faucet {key})")
+        };
+        let units =
+            self.storage.map(|(_, target)| format!(" --units {target}")).unwrap_or_default();
         let gas = self.gas.map(|amount| format!(" --gas {amount}")).unwrap_or_default();
-        let unit = if self.gas.is_some() { "\n--gas takes an amount of money, not of gas." } else { "" };
+        let unit =
+            if self.gas.is_some() { "\n--gas takes an amount of money, not of gas." } else { "" };
         let text = format!(
-            "the key {key} has too little money to pay {total}, so nothing was bought. Send it money{faucet}, sign with another key \
-             (--from NAME), or let somebody else pay: smt-node object fund {holder}{units}{gas} --from NAME{unit}"
+            "the key {key} has too little money to pay {total}, so nothing was bought. Send it \
+             money{faucet}, sign with another key (--from NAME), or let somebody else pay: \
+             smt-node object fund {holder}{units}{gas} --from NAME{unit}"
         );
         Failure::text(Exit::Failed, ErrorKind::InsufficientFunds.word(), text)
     }
@@ -225,11 +275,16 @@ impl Purchase {
 
 /// The gas that an amount buys, unless the registry would refuse to add so little to `balance`.
 pub(super) fn gas_for(session: &Session, amount: Amount, balance: u64) -> Result<u64, Failure> {
-    let gas = session.need_prices()?.gas_for(amount).ok_or_else(|| usage("no balance can hold so much gas"))?;
+    let gas = session
+        .need_prices()?
+        .gas_for(amount)
+        .ok_or_else(|| usage("no balance can hold so much gas"))?;
     let least = LEAST_GAS.saturating_sub(balance).max(1);
     if gas < least {
         let price = session.price_of_gas(least)?;
-        return Err(usage(format!("--gas must be at least {price}, because a refill has to leave {LEAST_GAS} gas")));
+        return Err(usage(format!(
+            "--gas must be at least {price}, because a refill has to leave {LEAST_GAS} gas"
+        )));
     }
     Ok(gas)
 }

@@ -26,7 +26,8 @@ pub(super) fn call_for_amount(
     method: RegistryMethod,
     arguments: &impl serde::Serialize,
 ) -> Result<u64, Failure> {
-    let unreadable = |_| Failure::text(Exit::Failed, "protocol", "the registry has not answered an amount");
+    let unreadable =
+        |_| Failure::text(Exit::Failed, "protocol", "the registry has not answered an amount");
     ciborium::from_reader(call(session, signer, method, arguments)?.as_slice()).map_err(unreadable)
 }
 
@@ -47,11 +48,17 @@ pub(super) fn encode(arguments: &impl serde::Serialize) -> Result<Vec<u8>, Failu
 }
 
 /// Fails if the object belongs to another key than the signer's.
-pub(super) fn check_owner(session: &Session, signer: &Signing, object: &Known) -> Result<(), Failure> {
+pub(super) fn check_owner(
+    session: &Session,
+    signer: &Signing,
+    object: &Known,
+) -> Result<(), Failure> {
     let key = session.show(&signer.key.public().address());
     object.info.owner.as_ref().filter(|owner| owner.0 != key).map_or(Ok(()), |owner| {
-        let text =
-            format!("only the object's owner {owner} may do this, but {key} signs. Name the owner's key with --from");
+        let text = format!(
+            "only the object's owner {owner} may do this, but {key} signs. Name the owner's key \
+             with --from"
+        );
         Err(Failure::text(Exit::Failed, "not_owner", text))
     })
 }
@@ -70,7 +77,12 @@ pub(super) fn confirm(question: &str, yes: bool) -> Result<(), Failure> {
         return Err(usage("there is no terminal to ask: add --yes"));
     }
     let answer = ask(&format!("{question} [y/N]"));
-    let answer = answer.map_err(|error| Failure::text(Exit::Failed, "terminal", error.to_string()))?;
+    let answer =
+        answer.map_err(|error| Failure::text(Exit::Failed, "terminal", error.to_string()))?;
     let is_confirmed = ["y", "yes"].contains(&answer.trim().to_lowercase().as_str());
-    if is_confirmed { Ok(()) } else { Err(Failure::text(Exit::Failed, "not_confirmed", "nothing was changed")) }
+    if is_confirmed {
+        Ok(())
+    } else {
+        Err(Failure::text(Exit::Failed, "not_confirmed", "nothing was changed"))
+    }
 }

@@ -11,13 +11,17 @@ use smt_types::registry::RETRY;
 /// The lines that `object show` has about an object's pending messages, each with its label.
 pub(super) fn pending(object: &Known) -> Vec<(&'static str, String)> {
     let count = object.info.pending;
-    let text =
-        format!("{count} {} for a reply, or for a retry", if count == 1 { "message waits" } else { "messages wait" });
+    let text = format!(
+        "{count} {} for a reply, or for a retry",
+        if count == 1 { "message waits" } else { "messages wait" }
+    );
     let mut lines = Vec::from_iter((count > 0).then_some(("pending", text)));
     lines.extend(object.info.failed_replies.iter().flatten().map(|failed| {
         let (method, to) = (object.method_name(failed.method), &failed.to.0);
-        let text =
-            format!("`{method}` for message {} to {to}: {} at ordinal {}", failed.number, failed.kind, failed.ordinal);
+        let text = format!(
+            "`{method}` for message {} to {to}: {} at ordinal {}",
+            failed.number, failed.kind, failed.ordinal
+        );
         ("failed", text)
     }));
     lines
@@ -33,19 +37,28 @@ pub(super) fn retry(session: &Session, signer: &Signing, flags: &Retry) -> Resul
         signer.announce("the retry of failed replies");
         match signer.operate((object.address, RETRY, &encode(&(number,))?), PATIENCE) {
             Ok(done) => {
-                text.push(format!("the reply to message {number} has run as operation {}", done.ordinal));
+                text.push(format!(
+                    "the reply to message {number} has run as operation {}",
+                    done.ordinal
+                ));
                 retried.push(number.to_string());
             }
             Err(failure) if failure.exit == Exit::Failed => {
-                text.push(format!("the reply to message {number} has not run: {}", failure.message));
+                text.push(format!(
+                    "the reply to message {number} has not run: {}",
+                    failure.message
+                ));
                 first_failure.get_or_insert(failure);
             }
             Err(failure) => return Err(failure),
         }
     }
-    let human = if text.is_empty() { "no reply of this object has failed".to_owned() } else { lines(text) };
+    let human =
+        if text.is_empty() { "no reply of this object has failed".to_owned() } else { lines(text) };
     match first_failure {
-        Some(failure) => Err(Failure::text(Exit::Failed, &failure.kind, human).with("retried", retried)),
+        Some(failure) => {
+            Err(Failure::text(Exit::Failed, &failure.kind, human).with("retried", retried))
+        }
         None => Ok(Report::new(human, json!({ "retried": retried }))),
     }
 }

@@ -5,7 +5,9 @@ use crate::wallet::choice::Choice;
 use crate::wallet::commands::contact;
 use serde_json::Value;
 use smt_api::error::ErrorKind;
-use smt_api::schema::{ByAddress, GasInfo, NodeInfo, ObjectInfo, ObjectQuery, QuotaInfo, ReadMode, ReadObject};
+use smt_api::schema::{
+    ByAddress, GasInfo, NodeInfo, ObjectInfo, ObjectQuery, QuotaInfo, ReadMode, ReadObject,
+};
 use smt_api::values;
 use smt_api::wire::{AddressText, HexBytes};
 use smt_api::{convert, methods};
@@ -55,21 +57,32 @@ pub(super) fn usage(text: impl Into<String>) -> Failure {
 }
 
 impl Session {
-    /// Asks the node which network it belongs to. Its word counts only for reading a development network that has no name in the wallet.
+    /// Asks the node which network it belongs to. Its word counts only for reading a development
+    /// network that has no name in the wallet.
     pub(super) fn open(remote: Remote, choice: &Choice) -> Result<Session, Failure> {
         let info = remote.node_info()?;
         let hrp = Hrp::parse(&info.address_prefix);
-        let hrp =
-            hrp.ok_or_else(|| Failure::text(Exit::Failed, "protocol", "the node has an unknown address prefix"))?;
-        let session = Session { remote, info, hrp, near: None, choice: choice.clone(), pinned: OnceLock::new() };
-        let is_development = NetworkKind::of_number(NetworkId(session.info.network)) == NetworkKind::Development;
+        let hrp = hrp.ok_or_else(|| {
+            Failure::text(Exit::Failed, "protocol", "the node has an unknown address prefix")
+        })?;
+        let session = Session {
+            remote,
+            info,
+            hrp,
+            near: None,
+            choice: choice.clone(),
+            pinned: OnceLock::new(),
+        };
+        let is_development =
+            NetworkKind::of_number(NetworkId(session.info.network)) == NetworkKind::Development;
         if session.remote.name().is_some() || !is_development {
             session.pinned()?;
         }
         Ok(session)
     }
 
-    /// The same session, but it publishes programs in the shard of this address, and creates objects in its family.
+    /// The same session, but it publishes programs in the shard of this address, and creates
+    /// objects in its family.
     pub(super) fn near(self, address: Option<&str>) -> Result<Session, Failure> {
         let near = address.map(|text| self.parse(text)).transpose()?;
         let (shard, own) = (near.map(|near| near.shard(self.info.level)), self.shard()?);
@@ -82,8 +95,9 @@ impl Session {
         Ok(Session { near, ..self })
     }
 
-    /// The node's network as the wallet has pinned it, unless the node has misstated it. With another network's number, it would get
-    /// signatures that are valid there. With another level or other prices, it would misdirect or inflate deposits.
+    /// The node's network as the wallet has pinned it, unless the node has misstated it. With
+    /// another network's number, it would get signatures that are valid there. With another level
+    /// or other prices, it would misdirect or inflate deposits.
     pub(super) fn pinned(&self) -> Result<&Network, Failure> {
         if let Some(network) = self.pinned.get() {
             return Ok(network);
@@ -93,7 +107,8 @@ impl Session {
         let claimed = (NetworkId(self.info.network), self.hrp, self.info.level, self.prices());
         if claimed != (genesis.network, genesis.hrp(), genesis.level, genesis.limits.prices) {
             let text = format!(
-                "{} misstates the number, prefix, shards or prices of the network with genesis {}; use another endpoint",
+                "{} misstates the number, prefix, shards or prices of the network with genesis \
+                 {}; use another endpoint",
                 self.remote.url()?,
                 network.hash()
             );
@@ -102,7 +117,8 @@ impl Session {
         Ok(self.pinned.get_or_init(|| network))
     }
 
-    /// Runs something that only reads, and again with a login if the node requires one. So most reads need no passphrase.
+    /// Runs something that only reads, and again with a login if the node requires one. So most
+    /// reads need no passphrase.
     pub(super) fn reading<T>(
         &self,
         signer: &Signer,
@@ -132,18 +148,22 @@ impl Session {
                 found.as_str(),
                 crate::dev::in_a_copy(&address, self.hrp)
             ))),
-            Err(error) => Err(usage(format!("{error}; give an address ({wanted}1…), `table` or `registry`"))),
+            Err(error) => {
+                Err(usage(format!("{error}; give an address ({wanted}1…), `table` or `registry`")))
+            }
         }
     }
 
     /// The node's shard.
     pub(super) fn shard(&self) -> Result<ShardAddress, Failure> {
-        let unknown = |_| Failure::text(Exit::Failed, "protocol", "the node names a shard that its network lacks");
+        let unknown = |_| {
+            Failure::text(Exit::Failed, "protocol", "the node names a shard that its network lacks")
+        };
         convert::shard(&self.info.shard, self.info.level).map_err(unknown)
     }
 
-    /// The registry of the node's shard, unless [`Session::near`] has chosen another. Built-in objects' addresses are computed here, so that
-    /// a node cannot name another object.
+    /// The registry of the node's shard, unless [`Session::near`] has chosen another. Built-in
+    /// objects' addresses are computed here, so that a node cannot name another object.
     pub(super) fn registry(&self) -> Result<Address, Failure> {
         self.near.map_or_else(|| self.shard().map(registry_of), |near| Ok(self.registry_for(&near)))
     }
@@ -153,8 +173,9 @@ impl Session {
         registry_of(object.shard(self.info.level))
     }
 
-    /// An object by its address, or by the names `table` and `registry`. The description of a published program is the node's word, which
-    /// suffices for reading. Sign only on that of [`Session::verified`].
+    /// An object by its address, or by the names `table` and `registry`. The description of a
+    /// published program is the node's word, which suffices for reading. Sign only on that of
+    /// [`Session::verified`].
     pub(super) fn find(&self, name: &str) -> Result<Known, Failure> {
         let address = match name {
             "table" => built_in(self.shard()?),
@@ -162,16 +183,21 @@ impl Session {
             _ => self.parse(name)?,
         };
         let query = ObjectQuery { object: AddressText(self.show(&address)) };
-        let info = self.remote.call::<methods::GetObject>(&query).map_err(|failure| match failure.kind.as_str() {
-            kind if kind == ErrorKind::UnknownObject.word() => {
-                let text = format!(
-                    "the network has no object {name}. Its owner may have removed it, or the network was restarted without --state"
-                );
-                Failure::text(Exit::Failed, kind, text)
-            }
-            _ => failure,
-        })?;
-        let description = built_in_description(address.shard(self.info.level), &address).unwrap_or(&info.description);
+        let info =
+            self.remote.call::<methods::GetObject>(&query).map_err(|failure| {
+                match failure.kind.as_str() {
+                    kind if kind == ErrorKind::UnknownObject.word() => {
+                        let text = format!(
+                            "the network has no object {name}. Its owner may have removed it, or \
+                             the network was restarted without --state"
+                        );
+                        Failure::text(Exit::Failed, kind, text)
+                    }
+                    _ => failure,
+                }
+            })?;
+        let description = built_in_description(address.shard(self.info.level), &address)
+            .unwrap_or(&info.description);
         let unreadable = |text: String| Failure::text(Exit::Failed, "protocol", one_line(&text));
         let description = Description::read(description).map_err(unreadable)?;
         Ok(Known { address, info, description })
@@ -215,11 +241,14 @@ impl Session {
         self.need_prices()?.price_of_gas(gas).ok_or_else(|| usage("no amount buys so much gas"))
     }
 
-    /// Fails for an object of another shard. A node reports a key's quota and gas only in its own shard, and its registry knows no others.
+    /// Fails for an object of another shard. A node reports a key's quota and gas only in its own
+    /// shard, and its registry knows no others.
     pub(super) fn check_shard(&self, holder: &Address) -> Result<(), Failure> {
         let shard = holder.shard(self.info.level);
         if holder.is_object() && shard != self.shard()? {
-            return Err(usage(format!("the object is in shard {shard}: name a node of that shard with --rpc")));
+            return Err(usage(format!(
+                "the object is in shard {shard}: name a node of that shard with --rpc"
+            )));
         }
         Ok(())
     }
@@ -229,7 +258,8 @@ impl Session {
     }
 
     pub(super) fn quota(&self, holder: &Address) -> Result<QuotaInfo, Failure> {
-        self.remote.call::<methods::GetQuota>(&ByAddress { address: AddressText(self.show(holder)) })
+        self.remote
+            .call::<methods::GetQuota>(&ByAddress { address: AddressText(self.show(holder)) })
     }
 
     /// Waits until a quota is as wanted. `None` if it is not after `patience`.
@@ -255,7 +285,12 @@ pub(super) fn method<'a>(description: &'a Description, name: &str) -> Result<&'a
     let callable = || description.methods.iter().filter(|method| method.is_listed());
     callable().find(|method| method.name == name).ok_or_else(|| {
         let names: Vec<&str> = callable().map(|method| method.name.as_str()).collect();
-        let text = format!("{} has no method {:?}; it has {}", description.name, unless_secret(name), names.join(", "));
+        let text = format!(
+            "{} has no method {:?}; it has {}",
+            description.name,
+            unless_secret(name),
+            names.join(", ")
+        );
         Failure::text(Exit::Usage, ErrorKind::NoSuchMethod.word(), one_line(&text))
     })
 }

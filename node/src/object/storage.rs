@@ -26,7 +26,11 @@ pub(super) fn holder(session: &Session, name: &str) -> Result<Address, Failure> 
 }
 
 /// The holder that was named, or else the signer's key.
-fn holder_or_own(session: &Session, signer: &Signing, name: Option<&str>) -> Result<Address, Failure> {
+fn holder_or_own(
+    session: &Session,
+    signer: &Signing,
+    name: Option<&str>,
+) -> Result<Address, Failure> {
     name.map_or_else(|| Ok(signer.key.public().address()), |name| holder(session, name))
 }
 
@@ -51,25 +55,39 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
         lines.extend(info.owner.as_ref().map(|owner| ("owner", format!("{}{sealed}", owner.0))));
         lines.push(("balance", info.balance.0.to_string()));
         lines.extend(replies::pending(object));
-        if let Some(ScheduleError { method, failures, ordinal, error, next_us }) = &info.schedule_error {
+        if let Some(ScheduleError { method, failures, ordinal, error, next_us }) =
+            &info.schedule_error
+        {
             let name = object.method_name(*method);
-            let times = if *failures == 1 { "once".to_owned() } else { format!("{failures} times in a row") };
+            let times = if *failures == 1 {
+                "once".to_owned()
+            } else {
+                format!("{failures} times in a row")
+            };
             let next = if next_us.is_some() { "will run again" } else { "does not repeat" };
-            lines.push(("schedule", format!("`{name}` has failed {times}, last at ordinal {ordinal}, and {next}")));
+            lines.push((
+                "schedule",
+                format!("`{name}` has failed {times}, last at ordinal {ordinal}, and {next}"),
+            ));
             lines.push(("error", format!("{} ({})", error.message, error.kind.word())));
         }
     }
     let (used, capacity) = (quota.used_bytes.0, quota.capacity_bytes.0);
     // A key buys only what its programs take, so its quota is always nearly full.
     let is_nearly_full = object.is_some() && used > (capacity / 10).saturating_mul(9);
-    let flag = if is_nearly_full { ", nearly full: calls that store more will soon fail" } else { "" };
+    let flag =
+        if is_nearly_full { ", nearly full: calls that store more will soon fail" } else { "" };
     lines.push(("storage", format!("{} of {} KiB{flag}", used.div_ceil(1 << 10), capacity >> 10)));
     let mut gas = Value::Null;
     if let Some(prices) = session.prices() {
-        let price = quota.price.map_or("sold out".to_owned(), |price| format!("{} a unit", price.0));
+        let price =
+            quota.price.map_or("sold out".to_owned(), |price| format!("{} a unit", price.0));
         lines.push(("units", format!("{}, of which {} are free", quota.units, free_units(&quota))));
         lines.push(("deposit", quota.deposit.0.to_string()));
-        lines.push(("price", format!("{price}; the shard has sold {} of {}", quota.units_in_use, prices.units_max)));
+        lines.push((
+            "price",
+            format!("{price}; the shard has sold {} of {}", quota.units_in_use, prices.units_max),
+        ));
         let (more, json) = gas::describe(session, holder, object.as_ref())?;
         lines.extend(more);
         gas = json;
@@ -97,7 +115,8 @@ pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<
     if let Some(amount) = flags.gas {
         if holder == session.registry_for(&holder) {
             return Err(usage(
-                "the registry's callers pay for themselves: leave out the address to buy gas for your key",
+                "the registry's callers pay for themselves: leave out the address to buy gas for \
+                 your key",
             ));
         }
         purchase.add_gas(session, amount)?;
@@ -109,7 +128,11 @@ pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<
     Ok(Report { reported, ..show(session, &holder)? })
 }
 
-pub(super) fn release(session: &Session, signer: &Signing, flags: &Release) -> Result<Report, Failure> {
+pub(super) fn release(
+    session: &Session,
+    signer: &Signing,
+    flags: &Release,
+) -> Result<Report, Failure> {
     session.need_prices()?;
     let holder = holder_or_own(session, signer, flags.holder.as_deref())?;
     session.check_shard(&holder)?;
@@ -119,27 +142,42 @@ pub(super) fn release(session: &Session, signer: &Signing, flags: &Release) -> R
     let (address, free) = (session.show(&holder), free_units(&session.quota(&holder)?));
     let count = if flags.gas { 0 } else { flags.units.unwrap_or(free) };
     if count > free {
-        let text = format!("{address} has only {} free. Leave out --units to release what is free", units(free));
+        let text = format!(
+            "{address} has only {} free. Leave out --units to release what is free",
+            units(free)
+        );
         return Err(Failure::text(Exit::Failed, "too_few_units", text));
     }
     let with_gas = flags.gas && gas::is_worth_releasing(session, &holder)?;
     if count == 0 && !with_gas {
-        let nothing = if flags.gas { "gas of its own that is worth releasing" } else { "free units" };
-        return pay_back(session, signer, &holder, (0, false), &format!("{address} has no {nothing}"));
+        let nothing =
+            if flags.gas { "gas of its own that is worth releasing" } else { "free units" };
+        return pay_back(
+            session,
+            signer,
+            &holder,
+            (0, false),
+            &format!("{address} has no {nothing}"),
+        );
     }
     provide_gas(session, signer, (None, flags.yes))?;
     pay_back(session, signer, &holder, (count, with_gas), "")
 }
 
 /// Asks before an object is sealed. Returns what to tell the user afterwards.
-pub(super) fn confirm_seal(session: &Session, signer: &Signing, name: &str, yes: bool) -> Result<String, Failure> {
+pub(super) fn confirm_seal(
+    session: &Session,
+    signer: &Signing,
+    name: &str,
+    yes: bool,
+) -> Result<String, Failure> {
     let object = session.find(name)?;
     check_owner(session, signer, &object)?;
     let mut effect = "it keeps its program and its storage for ever".to_owned();
     if session.prices().is_some() {
         effect.push_str(&format!(
-            ". Its deposit of {} stays locked, and so does that of its program. Its gas can no longer be released, and its rates can \
-             only rise",
+            ". Its deposit of {} stays locked, and so does that of its program. Its gas can no \
+             longer be released, and its rates can only rise",
             session.quota(&object.address)?.deposit.0
         ));
         gas::warn_if_shared(session, &object.address)?;
@@ -148,22 +186,39 @@ pub(super) fn confirm_seal(session: &Session, signer: &Signing, name: &str, yes:
     Ok(format!("{name} is sealed: {effect}"))
 }
 
-pub(super) fn remove(session: &Session, signer: &Signing, flags: &Remove) -> Result<Report, Failure> {
+pub(super) fn remove(
+    session: &Session,
+    signer: &Signing,
+    flags: &Remove,
+) -> Result<Report, Failure> {
     let key = signer.key.public().address();
     let (freed, done) = match Digest::from_hex(&flags.name) {
-        Some(program) => (remove_program(session, signer, program, flags.yes)?, format!("removed program {program}")),
-        None => (remove_object(session, signer, &flags.name, flags.yes)?, format!("removed {}", flags.name)),
+        Some(program) => (
+            remove_program(session, signer, program, flags.yes)?,
+            format!("removed program {program}"),
+        ),
+        None => (
+            remove_object(session, signer, &flags.name, flags.yes)?,
+            format!("removed {}", flags.name),
+        ),
     };
-    // A removed object's gas has joined the key's, and the registry releases only whole balances. Removing a program takes gas too.
+    // A removed object's gas has joined the key's, and the registry releases only whole balances.
+    // Removing a program takes gas too.
     let keeps_gas = session.prices().is_some() && !session.quota(&key)?.programs.is_empty();
     let with_gas = !keeps_gas && gas::is_worth_releasing(session, &key)?;
     let mut report = pay_back(session, signer, &key, (freed, with_gas), &done)?;
     if keeps_gas {
-        let (quota, gas) = (session.quota(&key)?, gas::priced(session, session.gas(&key)?.balance.0));
-        let commands: String = quota.programs.iter().map(|hash| format!("\n  smt-node object remove {hash}")).collect();
+        let (quota, gas) =
+            (session.quota(&key)?, gas::priced(session, session.gas(&key)?.balance.0));
+        let commands: String = quota
+            .programs
+            .iter()
+            .map(|hash| format!("\n  smt-node object remove {hash}"))
+            .collect();
         report.human.push_str(&format!(
-            "\nYour key still has a deposit of {} locked for its programs. Remove those that none of your objects runs:{commands}\n\
-             It keeps {gas}. Removing the last program pays that out, and so does `object release --gas`.",
+            "\nYour key still has a deposit of {} locked for its programs. Remove those that none \
+             of your objects runs:{commands}\nIt keeps {gas}. Removing the last program pays that \
+             out, and so does `object release --gas`.",
             quota.deposit.0
         ));
     }
@@ -171,13 +226,19 @@ pub(super) fn remove(session: &Session, signer: &Signing, flags: &Remove) -> Res
 }
 
 /// Returns how many units this frees in the key's quota.
-fn remove_program(session: &Session, signer: &Signing, program: Digest, yes: bool) -> Result<u32, Failure> {
+fn remove_program(
+    session: &Session,
+    signer: &Signing,
+    program: Digest,
+    yes: bool,
+) -> Result<u32, Failure> {
     let key = signer.key.public().address();
     let quota = session.quota(&key)?;
     // A secret key has 64 hex digits too, and the call would publish it.
     if !may_hold(&quota, program) {
         let text = format!(
-            "the key {} has no such program in this shard. It was removed already, or is another key's: name that key with --from",
+            "the key {} has no such program in this shard. It was removed already, or is another \
+             key's: name that key with --from",
             session.show(&key)
         );
         return Err(Failure::text(Exit::Failed, ErrorKind::UnknownProgram.word(), text));
@@ -188,7 +249,12 @@ fn remove_program(session: &Session, signer: &Signing, program: Digest, yes: boo
 }
 
 /// Returns how many units this moves to the key's quota.
-fn remove_object(session: &Session, signer: &Signing, name: &str, yes: bool) -> Result<u32, Failure> {
+fn remove_object(
+    session: &Session,
+    signer: &Signing,
+    name: &str,
+    yes: bool,
+) -> Result<u32, Failure> {
     let found = session.find(name)?;
     check_owner(session, signer, &found)?;
     let object = found.address;
@@ -197,8 +263,8 @@ fn remove_object(session: &Session, signer: &Signing, name: &str, yes: bool) -> 
     provide_gas(session, signer, (Some(&preview::removal(session, &object)?), yes))?;
     call(session, signer, RegistryMethod::Remove, &(bytes(&object.0),))?;
     if session.await_quota(&object, REMOVE_PATIENCE, |quota| quota.used_bytes.0 == 0)?.is_none() {
-        let text = "the object is removed, but its state is still being deleted; then `object release` pays its deposit back, and \
-                    `object release --gas` its gas";
+        let text = "the object is removed, but its state is still being deleted; then `object \
+                    release` pays its deposit back, and `object release --gas` its gas";
         return Err(Failure::text(Exit::Unfinished, "removing", text));
     }
     Ok(freed)
@@ -219,10 +285,16 @@ fn pay_back(
         paid = paid.saturating_add(amount);
     };
     if count > 0 {
-        note(&units(count), call_for_amount(session, signer, RegistryMethod::Release, &(bytes(&holder.0), count))?);
+        note(
+            &units(count),
+            call_for_amount(session, signer, RegistryMethod::Release, &(bytes(&holder.0), count))?,
+        );
     }
     if with_gas {
-        note("the gas", call_for_amount(session, signer, RegistryMethod::ReleaseGas, &(bytes(&holder.0),))?);
+        note(
+            "the gas",
+            call_for_amount(session, signer, RegistryMethod::ReleaseGas, &(bytes(&holder.0),))?,
+        );
     }
     Ok(Report::new(human.trim_start(), json!({ "released": count, "paid": paid.to_string() })))
 }

@@ -1,5 +1,5 @@
-//! Files that `smt-node object` writes: the folder of a new program, and clients. The SDK and the client library come with them, so that they work
-//! without this project's sources.
+//! Files that `smt-node object` writes: the folder of a new program, and clients. The SDK and the
+//! client library come with them, so that they work without this project's sources.
 
 use smt_base::output::Failure;
 use smt_codegen::Language;
@@ -22,7 +22,10 @@ const PYTHON: [(&str, &str); 38] = files!("../../../sdk/python/smt_client/", "sm
 );
 const TYPESCRIPT: [(&str, &str); 5] = [
     // Without it, a CommonJS project would read the library as CommonJS.
-    ("smt-client/package.json", "{ \"type\": \"module\", \"main\": \"index.js\", \"private\": true }\n"),
+    (
+        "smt-client/package.json",
+        "{ \"type\": \"module\", \"main\": \"index.js\", \"private\": true }\n",
+    ),
     ("smt-client/index.js", include_str!("../../../sdk/typescript/dist/smt-client.js")),
     ("smt-client/index.d.ts", include_str!("../../../sdk/typescript/dist/smt-client.d.ts")),
     ("smt-client/react.js", include_str!("../../../sdk/typescript/dist/react.js")),
@@ -48,5 +51,7 @@ pub(super) fn library_files(language: Language) -> Vec<(String, Vec<u8>)> {
 
 /// The paths and texts of the files in a folder of `sdk`.
 pub(super) fn sources(folder: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
-    SOURCES.iter().filter_map(move |(path, text)| Some((path.strip_prefix(folder)?.strip_prefix('/')?, *text)))
+    SOURCES.iter().filter_map(move |(path, text)| {
+        Some((path.strip_prefix(folder)?.strip_prefix('/')?, *text))
+    })
 }

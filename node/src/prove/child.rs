@@ -15,7 +15,8 @@ const PAUSE_MIN: Duration = Duration::from_secs(1);
 /// Longest pause before a restart.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
-/// The name of the global proof's circuit, if this network can be proven here. `circuits` is the directory of `--circuits`.
+/// The name of the global proof's circuit, if this network can be proven here. `circuits` is the
+/// directory of `--circuits`.
 ///
 /// # Errors
 /// Why it cannot be proven, for people.
@@ -27,7 +28,8 @@ pub fn provable(genesis: &Genesis, circuits: Option<&Path>) -> Result<&'static s
     Ok(key.circuit(ShardAddress::ROOT).name)
 }
 
-/// The names of the circuits that this network's prover needs. There are none if the network has no key for proofs.
+/// The names of the circuits that this network's prover needs. There are none if the network has no
+/// key for proofs.
 #[must_use]
 pub fn needed_circuits(genesis: &Genesis) -> Vec<&'static str> {
     key_of(genesis).iter().flat_map(NetworkKey::circuits).map(|circuit| circuit.name).collect()
@@ -37,12 +39,19 @@ fn key_of(genesis: &Genesis) -> Result<NetworkKey, String> {
     let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
     if LightKey::of(genesis).map_err(|error| error.to_string())?.is_none() {
         return Err(if genesis.is_development() {
-            format!("there is no development key for {} shards with {replicas} replicas each", genesis.committees.len())
+            format!(
+                "there is no development key for {} shards with {replicas} replicas each",
+                genesis.committees.len()
+            )
         } else {
-            "the genesis has no verifying key; the description of a network names it as verifying_key".to_owned()
+            "the genesis has no verifying key; the description of a network names it as \
+             verifying_key"
+                .to_owned()
         });
     }
-    Ok(NetworkKey::of(genesis).map_err(|error| error.to_string())?.ok_or("the genesis has no verifying key")?)
+    Ok(NetworkKey::of(genesis)
+        .map_err(|error| error.to_string())?
+        .ok_or("the genesis has no verifying key")?)
 }
 
 /// Keeps a prover running for the node at `url`. Aborting the task stops it.
@@ -54,7 +63,9 @@ pub fn spawn(circuits: Option<PathBuf>, url: String) -> JoinHandle<()> {
             let started = Instant::now();
             match run(circuits.as_deref(), &url).await {
                 Ok(status) if status.code() == Some(i32::from(HOPELESS)) => {
-                    tracing::error!("the prover has failed and is not restarted; its message tells why");
+                    tracing::error!(
+                        "the prover has failed and is not restarted; its message tells why"
+                    );
                     return;
                 }
                 Ok(status) => tracing::warn!(%status, "the prover has ended; restarting it"),
@@ -75,7 +86,8 @@ async fn run(circuits: Option<&Path>, url: &str) -> std::io::Result<std::process
     if let Some(circuits) = circuits {
         command.arg("--circuits").arg(circuits);
     }
-    // The child ends when its standard input closes, however this process ends. Standard output belongs to others.
+    // The child ends when its standard input closes, however this process ends. Standard output
+    // belongs to others.
     command.stdin(Stdio::piped()).stdout(Stdio::null()).kill_on_drop(true);
     // Keep Ctrl-C in a terminal from reaching the child.
     #[cfg(unix)]

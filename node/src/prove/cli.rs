@@ -31,28 +31,33 @@ const REPORT: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
 
 /// Prove the state of a network, cut after cut.
 ///
-/// A triangle of up to 27 shards (9 with committees of four or nine) is proven when something in it has changed, and
-/// otherwise every ten minutes. In a larger network these proofs are joined by threes, up to one proof of all shards.
+/// A triangle of up to 27 shards (9 with committees of four or nine) is proven when something in it
+/// has changed, and otherwise every ten minutes. In a larger network these proofs are joined by
+/// threes, up to one proof of all shards.
 ///
-/// One prover can do all that. With --triangle several share the work, and take over from each other. A prover keeps no
-/// state and can be killed at any time. `smt-node dev` starts one itself, and so does `smt-node run` with --circuits.
+/// One prover can do all that. With --triangle several share the work, and take over from each
+/// other. A prover keeps no state and can be killed at any time. `smt-node dev` starts one itself,
+/// and so does `smt-node run` with --circuits.
 #[derive(Debug, Args)]
 pub struct ProveCommand {
     /// URL of a node of the network.
     #[arg(long, value_name = "URL", env = "SMT_RPC", default_value = "http://127.0.0.1:9100")]
     rpc: String,
-    /// Directory with the network's proving keys. A development key is made there at the first start. Compiled circuits in it are
-    /// used instead of the installed ones [default: $XDG_CACHE_HOME/smt-node]
+    /// Directory with the network's proving keys. A development key is made there at the first
+    /// start. Compiled circuits in it are used instead of the installed ones [default:
+    /// $XDG_CACHE_HOME/smt-node]
     #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
     circuits: Option<PathBuf>,
-    /// Prove this triangle, such as 0 or 2.1, and leave the others to their provers unless those are late.
+    /// Prove this triangle, such as 0 or 2.1, and leave the others to their provers unless those
+    /// are late.
     #[arg(long, value_name = "WORD", default_value = "root")]
     triangle: ShardAddress,
-    /// Wait at least this long for another prover before taking over. Twice the time of this prover's last proof counts if
-    /// that is longer.
+    /// Wait at least this long for another prover before taking over. Twice the time of this
+    /// prover's last proof counts if that is longer.
     #[arg(long, value_name = "SECONDS", default_value_t = 180, value_parser = clap::value_parser!(u64).range(1..))]
     patience: u64,
-    /// Prove an unchanged triangle again after this time, so that its proof does not look abandoned.
+    /// Prove an unchanged triangle again after this time, so that its proof does not look
+    /// abandoned.
     #[arg(long, value_name = "SECONDS", default_value_t = 600)]
     rest: u64,
     /// Number of threads; 0 uses all cores [default: number of cores minus one]
@@ -61,7 +66,8 @@ pub struct ProveCommand {
     /// Exit after N proofs, made without pauses even if nothing changes.
     #[arg(long, value_name = "N")]
     count: Option<u64>,
-    /// Print a JSON line on standard output at the start and for each proof, with time, CPU time and memory.
+    /// Print a JSON line on standard output at the start and for each proof, with time, CPU time
+    /// and memory.
     #[arg(long)]
     json: bool,
     /// Exit when standard input closes: when the parent process ends.
@@ -81,14 +87,20 @@ fn reporter(keys: &Path) -> impl FnMut(Progress) {
     let (started, mut reported) = (Instant::now(), None::<Instant>);
     move |progress| match progress {
         Progress::Reading => say("reading the circuit"),
-        Progress::MakingKey(done) if reported.is_none_or(|reported| reported.elapsed() >= every) => {
+        Progress::MakingKey(done)
+            if reported.is_none_or(|reported| reported.elapsed() >= every) =>
+        {
             reported = Some(Instant::now());
             let seconds = started.elapsed().as_secs();
-            say(&format!("making the development key, once for this circuit: {:.0} %, {seconds} s", done * 100.0));
+            say(&format!(
+                "making the development key, once for this circuit: {:.0} %, {seconds} s",
+                done * 100.0
+            ));
         }
         Progress::MakingKey(_) => {}
         Progress::KeyNotKept(why) => say(&format!(
-            "cannot keep the key in {} ({why}), so the next start makes it again; --circuits chooses another directory",
+            "cannot keep the key in {} ({why}), so the next start makes it again; --circuits \
+             chooses another directory",
             keys.display()
         )),
     }
@@ -114,11 +126,18 @@ impl ProveCommand {
         drop(std::fs::write("/proc/self/oom_score_adj", "900"));
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let threads = self.threads.unwrap_or(cores.saturating_sub(1).max(1));
-        rayon::ThreadPoolBuilder::new().num_threads(threads).build_global().context("starting threads")?;
+        rayon::ThreadPoolBuilder::new()
+            .num_threads(threads)
+            .build_global()
+            .context("starting threads")?;
         let source = loop {
             match Source::contact(&self.rpc) {
                 Ok(source) => break source,
-                Err(error) if error.downcast_ref::<smt_api::ClientError>().is_some_and(|error| error.retryable()) => {
+                Err(error)
+                    if error
+                        .downcast_ref::<smt_api::ClientError>()
+                        .is_some_and(|error| error.retryable()) =>
+                {
                     tracing::debug!(%error, "no node yet");
                     std::thread::sleep(PAUSE);
                 }
@@ -134,14 +153,25 @@ impl ProveCommand {
     fn work(&self, source: Source) -> anyhow::Result<()> {
         let (tiling, home) = (source.origin.tiling, self.triangle);
         let step = home.prefix(tiling.step_level()).unwrap_or(home);
-        ensure!(step == home, "triangle {home} has no proof of its own in this network; use --triangle {step}");
-        // Any prover may have to take over a `Join`, so it should not find out only then that it cannot.
+        ensure!(
+            step == home,
+            "triangle {home} has no proof of its own in this network; use --triangle {step}"
+        );
+        // Any prover may have to take over a `Join`, so it should not find out only then that it
+        // cannot.
         for CircuitKey { name, .. } in source.key.circuits().skip(1) {
             find_circuit(self.circuits.as_deref(), name)?;
         }
-        let rest = if self.count.is_some() { Duration::ZERO } else { Duration::from_secs(self.rest) };
-        let worker = Worker::new(Settings { tiling, home, patience: Duration::from_secs(self.patience), rest });
-        Session { command: self, source, worker, provers: BTreeMap::new(), status: String::new() }.run()
+        let rest =
+            if self.count.is_some() { Duration::ZERO } else { Duration::from_secs(self.rest) };
+        let worker = Worker::new(Settings {
+            tiling,
+            home,
+            patience: Duration::from_secs(self.patience),
+            rest,
+        });
+        Session { command: self, source, worker, provers: BTreeMap::new(), status: String::new() }
+            .run()
     }
 
     /// Prints a line for programs, if --json is set.
@@ -171,9 +201,10 @@ impl Session<'_> {
                 Ok(Action::Submit(proof)) => match self.source.submit(&proof) {
                     Ok(true) => {}
                     Ok(false) => std::thread::sleep(PAUSE),
-                    Err(error) => {
-                        self.pause(PAUSE, format!("submitting the proof of triangle {}: {error}", proof.triangle()))
-                    }
+                    Err(error) => self.pause(
+                        PAUSE,
+                        format!("submitting the proof of triangle {}: {error}", proof.triangle()),
+                    ),
                 },
                 Ok(_) if left == 0 => return Ok(()),
                 Ok(Action::Prove(job)) => left = left.saturating_sub(self.prove(*job)?.into()),
@@ -203,19 +234,29 @@ impl Session<'_> {
         let (given, mut usage) = (self.command.circuits.as_deref(), Usage::start());
         ensure!(
             given.is_some() || circuit.own_hash().is_none(),
-            "this network has its own proving key; get it from the coordinator, and pass its directory as --circuits"
+            "this network has its own proving key; get it from the coordinator, and pass its \
+             directory as --circuits"
         );
         let (compiled, keys) = (find_circuit(given, circuit.name)?, key_folder(given));
-        let prover = artefacts::open(&compiled, &keys, circuit.name, circuit.own_hash(), &mut reporter(&keys))?;
-        let is_ours = recursion::vk_hash(prover.verifying_key()).is_ok_and(|hash| hash == circuit.vk_hash);
+        let prover = artefacts::open(
+            &compiled,
+            &keys,
+            circuit.name,
+            circuit.own_hash(),
+            &mut reporter(&keys),
+        )?;
+        let is_ours =
+            recursion::vk_hash(prover.verifying_key()).is_ok_and(|hash| hash == circuit.vk_hash);
         ensure!(is_ours, "the proving key in {} belongs to another network", keys.display());
         usage.stage("opening");
         let trust = self.source.key.trust().as_str();
-        self.command.print_json(&json!({ "opened": circuit.name, "trust": trust, "cost": usage.cost() }))?;
+        self.command
+            .print_json(&json!({ "opened": circuit.name, "trust": trust, "cost": usage.cost() }))?;
         Ok(vacant.insert(prover))
     }
 
-    /// Makes a proof. Returns whether it is one for nodes: a `Step` over closing headers only leads to the next.
+    /// Makes a proof. Returns whether it is one for nodes: a `Step` over closing headers only leads
+    /// to the next.
     fn prove(&mut self, job: Job) -> anyhow::Result<bool> {
         let (triangle, round, started) = (job.triangle, job.round, Instant::now());
         let (circuit, keys) = (self.source.key.circuit(triangle), self.source.key.keys.clone());
@@ -231,8 +272,9 @@ impl Session<'_> {
         };
         usage.stage("hints");
         say(&format!("proving triangle {triangle} in round {round}"));
-        let (points, _) =
-            prover.prove_in_stages(&statement.inputs, &mut |stage| usage.stage(stage)).context("proving")?;
+        let (points, _) = prover
+            .prove_in_stages(&statement.inputs, &mut |stage| usage.stage(stage))
+            .context("proving")?;
         let proof = statement.with_proof(&points);
         // Better detect that here than at every node.
         ensure!(

@@ -5,8 +5,8 @@ use smt_api::convert::{hand_overs, header_signatures};
 use smt_api::error::ErrorKind;
 use smt_api::methods::{self, MethodDef};
 use smt_api::schema::{
-    GenesisQuery, GenesisShard, GlobalCutQuery, HandOversQuery, Snapshot, SnapshotQuery, StatePartsQuery,
-    TriangleProofQuery,
+    GenesisQuery, GenesisShard, GlobalCutQuery, HandOversQuery, Snapshot, SnapshotQuery,
+    StatePartsQuery, TriangleProofQuery,
 };
 use smt_api::wire::{Decimal, HexBytes};
 use smt_api::{Client, ClientError};
@@ -20,8 +20,8 @@ use smt_types::hierarchy::root_over;
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::signer::RealChecker;
 use smt_types::{
-    Amount, Bounded, Canonical as _, Committee, Digest, Epoch, NetworkId, ReplicaKeys, ShardAddress, SnapshotHeader,
-    Succession,
+    Amount, Bounded, Canonical as _, Committee, Digest, Epoch, NetworkId, ReplicaKeys,
+    ShardAddress, SnapshotHeader, Succession,
 };
 use smt_zk::Origin;
 use std::collections::BTreeMap;
@@ -29,11 +29,13 @@ use std::panic::resume_unwind;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// How often a request is repeated while the node is busy, or lacks a header that should be on its way.
+/// How often a request is repeated while the node is busy, or lacks a header that should be on its
+/// way.
 const RETRIES: usize = 3;
 /// Pause before each of these attempts.
 const RETRY_PAUSE: Duration = Duration::from_millis(300);
-/// Requests at a time. Several provers may share the 64 connections that an endpoint allows one address.
+/// Requests at a time. Several provers may share the 64 connections that an endpoint allows one
+/// address.
 const REQUESTS_MAX: usize = 9;
 
 /// A node and its network.
@@ -61,8 +63,8 @@ pub fn at_epoch(shard: ShardAddress, epoch: Epoch) -> SnapshotQuery {
     SnapshotQuery { shard: shard.into(), epoch: Some(Decimal(epoch.0)), round: None }
 }
 
-/// A shard's certified header as the node reports it, without its changed links. The header of epoch 0 has no
-/// signatures.
+/// A shard's certified header as the node reports it, without its changed links. The header of
+/// epoch 0 has no signatures.
 ///
 /// # Errors
 /// The node does not answer, or its answer is no header.
@@ -87,7 +89,9 @@ fn failed(error: impl Into<anyhow::Error>) -> WorkError {
 fn unless_silent<T>(reply: Result<T, ClientError>) -> Result<Option<T>, WorkError> {
     use ErrorKind::{Behind, NotYet, Pruned, ShardUnavailable};
     match reply {
-        Err(error) if matches!(error.kind(), Some(Behind | NotYet | Pruned | ShardUnavailable)) => Ok(None),
+        Err(error) if matches!(error.kind(), Some(Behind | NotYet | Pruned | ShardUnavailable)) => {
+            Ok(None)
+        }
         reply => reply.map(Some).map_err(failed),
     }
 }
@@ -96,17 +100,22 @@ impl Source {
     /// Asks a node about its network.
     ///
     /// # Errors
-    /// The node does not answer, no circuit fits the network, or the genesis hash contains other keys.
+    /// The node does not answer, no circuit fits the network, or the genesis hash contains other
+    /// keys.
     pub fn contact(url: &str) -> anyhow::Result<Source> {
         let client = Client::new(url);
         let reply = client.call::<methods::GetGenesis>(&GenesisQuery::default())?;
         let replicas = reply.shards.first().map_or(0, |shard| shard.replicas.len());
         let key = match &reply.verifying_key {
             None => NetworkKey::development(reply.level, replicas).with_context(|| {
-                format!("there is no key for {} shards of {replicas} replicas", ShardAddress::count(reply.level))
+                format!(
+                    "there is no key for {} shards of {replicas} replicas",
+                    ShardAddress::count(reply.level)
+                )
             })?,
             Some(HexBytes(bytes)) => {
-                let keys = VerifyingKeys::split(bytes).context("the network's verifying key has a wrong length")?;
+                let keys = VerifyingKeys::split(bytes)
+                    .context("the network's verifying key has a wrong length")?;
                 NetworkKey::own(reply.level, replicas, &keys)?
             }
         };
@@ -121,8 +130,8 @@ impl Source {
         let (genesis_hash, found) = (Digest(reply.hash.0), Digest(*origin.hash().as_bytes()));
         ensure!(
             found == genesis_hash,
-            "the network's genesis hash is {genesis_hash}, but with its verifying key it would be {found}: the network is not proven, or \
-             is by another version"
+            "the network's genesis hash is {genesis_hash}, but with its verifying key it would be \
+             {found}: the network is not proven, or is by another version"
         );
         Ok(Source { client, starts: Mutex::default(), origin, key, genesis_hash })
     }
@@ -132,12 +141,22 @@ impl Source {
     /// # Errors
     /// The node does not answer, or refuses the proof.
     pub fn submit(&self, proof: &RoundProof) -> Result<bool, ClientError> {
-        Ok(self.call::<methods::SubmitTriangleProof>(&proof.to_wire(), &[ErrorKind::NotYet])?.accepted)
+        Ok(self
+            .call::<methods::SubmitTriangleProof>(&proof.to_wire(), &[ErrorKind::NotYet])?
+            .accepted)
     }
 
-    /// Calls a method, and again after a pause if the node is busy or answers with an error that is `transient`.
-    fn call<M: MethodDef>(&self, params: &M::Params, transient: &[ErrorKind]) -> Result<M::Reply, ClientError> {
-        let passes = |kind| matches!(kind, ErrorKind::RateLimited | ErrorKind::Overloaded) || transient.contains(&kind);
+    /// Calls a method, and again after a pause if the node is busy or answers with an error that is
+    /// `transient`.
+    fn call<M: MethodDef>(
+        &self,
+        params: &M::Params,
+        transient: &[ErrorKind],
+    ) -> Result<M::Reply, ClientError> {
+        let passes = |kind| {
+            matches!(kind, ErrorKind::RateLimited | ErrorKind::Overloaded)
+                || transient.contains(&kind)
+        };
         for _ in 0..RETRIES {
             match self.client.call::<M>(params) {
                 Err(error) if error.kind().is_some_and(passes) => std::thread::sleep(RETRY_PAUSE),
@@ -153,11 +172,21 @@ impl Source {
             return Ok(known.clone());
         }
         let shards = || self.origin.tiling.shards(triangle);
-        let header = |shard| Ok(certified(self.call::<methods::GetSnapshot>(&at_epoch(shard, Epoch(0)), &[])?)?.header);
+        let header = |shard| {
+            Ok(certified(self.call::<methods::GetSnapshot>(&at_epoch(shard, Epoch(0)), &[])?)?
+                .header)
+        };
         let committee = |(shard, listed): (ShardAddress, GenesisShard)| {
-            let keys = listed.replicas.iter().map(|replica| ReplicaKeys::from_bytes(&replica.record.0, 192));
+            let keys = listed
+                .replicas
+                .iter()
+                .map(|replica| ReplicaKeys::from_bytes(&replica.record.0, 192));
             // The genesis header names this committee, so other keys would give no proof.
-            Ok(Arc::new(Committee::assume_possessed(self.origin.network, shard, keys.collect::<Result<_, _>>()?)?))
+            Ok(Arc::new(Committee::assume_possessed(
+                self.origin.network,
+                shard,
+                keys.collect::<Result<_, _>>()?,
+            )?))
         };
         let query = GenesisQuery { triangle: Some(triangle.into()), offset: None };
         let listed = self.call::<methods::GetGenesis>(&query, &[])?.shards;
@@ -171,18 +200,24 @@ impl Source {
 
     fn committees(&self, shard: ShardAddress) -> anyhow::Result<Succession> {
         let start = self.start(shard.prefix(self.origin.tiling.step_level()).unwrap_or(shard))?;
-        let first =
-            start.committees.iter().find(|first| first.shard() == shard).context("the genesis lacks the shard")?;
-        let reply = self.call::<methods::GetHandOvers>(&HandOversQuery { shard: shard.into() }, &[])?;
+        let first = start
+            .committees
+            .iter()
+            .find(|first| first.shard() == shard)
+            .context("the genesis lacks the shard")?;
+        let reply =
+            self.call::<methods::GetHandOvers>(&HandOversQuery { shard: shard.into() }, &[])?;
         Ok(Succession::verify(first.clone(), &hand_overs(&reply)?, &RealChecker)?)
     }
 }
 
 impl smt_proofs::Source for Source {
     fn round(&self) -> Result<u64, WorkError> {
-        let cut =
-            self.call::<methods::GetGlobalCut>(&GlobalCutQuery::default(), &[ErrorKind::NotYet]).map_err(failed)?;
-        let round_us = cut.end_us.0.checked_div(cut.round.0).context("the node's global cut names no round");
+        let cut = self
+            .call::<methods::GetGlobalCut>(&GlobalCutQuery::default(), &[ErrorKind::NotYet])
+            .map_err(failed)?;
+        let round_us =
+            cut.end_us.0.checked_div(cut.round.0).context("the node's global cut names no round");
         Ok(Rounds::new(self.origin.tiling, round_us.map_err(failed)?).up_to(cut.round.0))
     }
 
@@ -190,16 +225,21 @@ impl smt_proofs::Source for Source {
         let query = TriangleProofQuery { triangle: triangle.into(), round: Some(Decimal(round)) };
         let wire = match self.call::<methods::GetTriangleProof>(&query, &[]) {
             Err(error) if error.kind() == Some(ErrorKind::NotYet) => return Ok(None),
-            Err(error) if error.kind() == Some(ErrorKind::ShardUnavailable) => return Err(WorkError::Silent(triangle)),
+            Err(error) if error.kind() == Some(ErrorKind::ShardUnavailable) => {
+                return Err(WorkError::Silent(triangle));
+            }
             reply => reply.map_err(failed)?,
         };
         let tiling = self.origin.tiling;
         // The endpoint compares the `Join`s below the root with genesis.
         let of_root = (triangle == ShardAddress::ROOT).then_some(self.origin.global_root);
-        let origin = if tiling.is_step(triangle) { root_over(&self.genesis(triangle)?) } else { of_root };
+        let origin =
+            if tiling.is_step(triangle) { root_over(&self.genesis(triangle)?) } else { of_root };
         let found = RoundProof::from_wire(&wire, tiling, triangle, origin).map_err(failed)?;
         if !self.key.keys.verify(&found.proof, &found.proof.claim.origin) {
-            return Err(WorkError::Node(format!("the node's proof of triangle {triangle} does not verify")));
+            return Err(WorkError::Node(format!(
+                "the node's proof of triangle {triangle} does not verify"
+            )));
         }
         Ok(Some(found))
     }
@@ -208,21 +248,33 @@ impl smt_proofs::Source for Source {
         Ok(self.start(triangle).map_err(failed)?.headers.clone())
     }
 
-    fn header(&self, shard: ShardAddress, round: u64) -> Result<Option<CertifiedHeader>, WorkError> {
+    fn header(
+        &self,
+        shard: ShardAddress,
+        round: u64,
+    ) -> Result<Option<CertifiedHeader>, WorkError> {
         let query = SnapshotQuery { shard: shard.into(), epoch: None, round: Some(Decimal(round)) };
         let reply = unless_silent(self.call::<methods::GetSnapshot>(&query, &[ErrorKind::NotYet]))?;
         reply.map(certified).transpose().map_err(failed)
     }
 
     /// Asks for several at once, because the node takes seconds to give up on a dead shard.
-    fn cut(&self, shards: &[ShardAddress], round: u64) -> Result<Vec<Option<CertifiedHeader>>, WorkError> {
+    fn cut(
+        &self,
+        shards: &[ShardAddress],
+        round: u64,
+    ) -> Result<Vec<Option<CertifiedHeader>>, WorkError> {
         let mut headers = Vec::new();
         for some in shards.chunks(REQUESTS_MAX) {
             std::thread::scope(|scope| {
-                let requests: Vec<_> =
-                    some.iter().map(|shard| scope.spawn(move || self.header(*shard, round))).collect();
+                let requests: Vec<_> = some
+                    .iter()
+                    .map(|shard| scope.spawn(move || self.header(*shard, round)))
+                    .collect();
                 headers.extend(
-                    requests.into_iter().map(|request| request.join().unwrap_or_else(|panic| resume_unwind(panic))),
+                    requests
+                        .into_iter()
+                        .map(|request| request.join().unwrap_or_else(|panic| resume_unwind(panic))),
                 );
             });
         }
@@ -232,7 +284,8 @@ impl smt_proofs::Source for Source {
     fn parts(&self, shard: ShardAddress, epoch: Epoch) -> Result<Option<StateParts>, WorkError> {
         let query = StatePartsQuery { shard: shard.into(), epoch: Decimal(epoch.0) };
         let parts = match self.call::<methods::GetStateParts>(&query, &[]) {
-            // The endpoint passes on the error of a single replica, which may lie. Without the parts, the shard counts as changed.
+            // The endpoint passes on the error of a single replica, which may lie. Without the
+            // parts, the shard counts as changed.
             Err(error) if error.kind().is_some() => None,
             reply => reply.map_err(failed)?.parts,
         };
@@ -240,6 +293,8 @@ impl smt_proofs::Source for Source {
     }
 
     fn succession(&self, shard: ShardAddress) -> Result<Succession, WorkError> {
-        self.committees(shard).with_context(|| format!("reading the committees of shard {shard}")).map_err(failed)
+        self.committees(shard)
+            .with_context(|| format!("reading the committees of shard {shard}"))
+            .map_err(failed)
     }
 }

@@ -1,5 +1,6 @@
-//! The reference pages for a client in any language. Their templates are in `rpc/`. Each `{{name}}` in a template is filled from the
-//! method table, the OpenRPC document, the table of hash domains, constants or the worked example.
+//! The reference pages for a client in any language. Their templates are in `rpc/`. Each `{{name}}`
+//! in a template is filled from the method table, the OpenRPC document, the table of hash domains,
+//! constants or the worked example.
 
 #![allow(clippy::indexing_slicing, reason = "a missing key of a JSON value reads as null")]
 
@@ -11,14 +12,17 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::example;
 use smt_api::methods::{COMMON_ERRORS, CUT_AGE_EPOCHS, CUT_AGE_SECONDS, METHODS, MethodRow, Needs};
 use smt_api::openrpc::{self, API_VERSION};
-use smt_api::schema::{HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, PAYMENTS_PER_CALL_MAX, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX};
+use smt_api::schema::{
+    HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, PAYMENTS_PER_CALL_MAX, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX,
+};
 use smt_api::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX};
 use smt_consensus::{BURST_MAX, Params, RESERVE, ROOM_MIN};
 use smt_ledger::history::MAX_SEQ_PROOF_BYTES;
 use smt_ledger::objects::{MAX_FUEL, MAX_KEY_BYTES, MAX_REGISTRY_FUEL, PART_BYTES};
 use smt_ledger::{MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES};
 use smt_trie::{
-    NODE_BYTES, PATH_TRITS, ROOT_DEPTH_MAX, SKIP_TRITS_MAX, TAG_INNER, TAG_LEAF, VALUE_BYTES_MAX, VALUE_INLINE_MAX,
+    NODE_BYTES, PATH_TRITS, ROOT_DEPTH_MAX, SKIP_TRITS_MAX, TAG_INNER, TAG_LEAF, VALUE_BYTES_MAX,
+    VALUE_INLINE_MAX,
 };
 use smt_types::address::Hrp;
 use smt_types::batch::{MAX_BATCH_PATH, MAX_BATCH_PAYMENTS};
@@ -143,17 +147,32 @@ fn tables() -> Placeholders {
     let document = openrpc::document();
     let types = &document["components"]["schemas"];
     let error = json!({ "jsonrpc": "2.0", "id": 1, "error": RpcError::example() });
-    let name = |method: &MethodRow| format!("[`{0}`](rpc-methods.md#{1})", method.name, anchor(method.name));
-    let method = |method: &MethodRow| {
-        row(&[&name(method), method.permission.word(), method.audience.word(), &cost(method), method.summary])
+    let name = |method: &MethodRow| {
+        format!("[`{0}`](rpc-methods.md#{1})", method.name, anchor(method.name))
     };
-    let needing =
-        |needs| METHODS.iter().filter(|method| method.needs == needs).map(name).collect::<Vec<_>>().join(", ");
+    let method = |method: &MethodRow| {
+        row(&[
+            &name(method),
+            method.permission.word(),
+            method.audience.word(),
+            &cost(method),
+            method.summary,
+        ])
+    };
+    let needing = |needs| {
+        METHODS
+            .iter()
+            .filter(|method| method.needs == needs)
+            .map(name)
+            .collect::<Vec<_>>()
+            .join(", ")
+    };
     let kind = |kind: &ErrorKind| {
         let retryable = if kind.retryable() { "yes" } else { "no" };
         row(&[&format!("`{kind}`"), &kind.code().to_string(), retryable, kind.meaning()])
     };
-    let domain = |domain: &Domain| row(&[&format!("`{domain:?}`"), &format!("`{}`", domain.context())]);
+    let domain =
+        |domain: &Domain| row(&[&format!("`{domain:?}`"), &format!("`{}`", domain.context())]);
     let methods = METHODS.iter().zip(list(&document["methods"]));
     let named = types.as_object().into_iter().flatten().filter(|(name, _)| *name != "Error");
     [
@@ -167,9 +186,18 @@ fn tables() -> Placeholders {
         ("method_table", lines(METHODS.iter().map(method))),
         (
             "methods",
-            methods.map(|(row, described)| method_section(row, described, types)).collect::<Vec<_>>().join("\n\n"),
+            methods
+                .map(|(row, described)| method_section(row, described, types))
+                .collect::<Vec<_>>()
+                .join("\n\n"),
         ),
-        ("types", named.map(|(name, schema)| type_section(name, schema, types)).collect::<Vec<_>>().join("\n\n")),
+        (
+            "types",
+            named
+                .map(|(name, schema)| type_section(name, schema, types))
+                .collect::<Vec<_>>()
+                .join("\n\n"),
+        ),
     ]
     .into()
 }
@@ -181,12 +209,16 @@ fn worked_example() -> Placeholders {
     let (payer, payee) = (payment.payer.address(), payment.payee);
     let shards = [0, 1, 2, 9].map(|level| payer.shard(level).to_string());
     let (committee, receipt) = (example::committee(), example::receipt());
-    let keys = committee.indices().filter_map(|index| Some((index.to_string(), committee.keys(index)?.to_bytes())));
+    let keys = committee
+        .indices()
+        .filter_map(|index| Some((index.to_string(), committee.keys(index)?.to_bytes())));
     let replicas: Value = keys.map(|(index, keys)| (index, json!(hex::encode(keys)))).collect();
     let (state, present, absent) = example::account_proofs();
     let (seq_state, paid, void) = example::seq_proofs();
     let (genesis, genesis_state) = example::genesis();
-    let header = |shard: usize| genesis_state.headers.get(shard).map(|header| hex::encode(header.to_bytes()));
+    let header = |shard: usize| {
+        genesis_state.headers.get(shard).map(|header| hex::encode(header.to_bytes()))
+    };
     [
         ("payer_key", hex::encode(payment.payer.as_bytes())),
         ("payer", hex::encode(payer.0)),
@@ -227,9 +259,11 @@ fn worked_example() -> Placeholders {
 
 fn method_section(method: &MethodRow, described: &Value, types: &Value) -> String {
     let mut text = format!("## `{}`\n\n{}\n\n", method.name, method.summary);
-    let params =
-        list(&described["params"]).map(|param| (string(&param["name"]), &param["schema"], param["required"] == true));
-    text.push_str(&field_table("parameter", params, types).unwrap_or_else(|| "No parameters.".into()));
+    let params = list(&described["params"])
+        .map(|param| (string(&param["name"]), &param["schema"], param["required"] == true));
+    text.push_str(
+        &field_table("parameter", params, types).unwrap_or_else(|| "No parameters.".into()),
+    );
     let reply = string(&described["result"]["name"]);
     text.push_str(&format!("\n\nReply: {}\n", link(reply, types)));
     if let Some(fields) = type_table(&types[reply], types) {
@@ -241,7 +275,8 @@ fn method_section(method: &MethodRow, described: &Value, types: &Value) -> Strin
     let call = json!({
         "jsonrpc": "2.0", "id": 1, "method": method.name, "params": call_example(method),
     });
-    let reply = json!({ "jsonrpc": "2.0", "id": 1, "result": realistic("", (method.reply.example)()) });
+    let reply =
+        json!({ "jsonrpc": "2.0", "id": 1, "result": realistic("", (method.reply.example)()) });
     text.push_str(&format!("\n```json\n{call:#}\n```\n\n```json\n{reply:#}\n```"));
     text
 }
@@ -260,7 +295,9 @@ fn call_example(method: &MethodRow) -> Value {
             let operation = hex::encode(example::signed_operation().to_bytes());
             json!({ "operation": operation, "timeout_ms": TIMEOUT_MS_DEFAULT })
         }
-        "smt_setWill" => json!({ "name": "lobby", "operation": hex::encode(example::signed_operation().to_bytes()) }),
+        "smt_setWill" => {
+            json!({ "name": "lobby", "operation": hex::encode(example::signed_operation().to_bytes()) })
+        }
         "smt_readObject" => {
             let object = example::signed_operation().operation.object.to_bech32(Hrp::Dev);
             json!({ "object": object, "method": 4, "arguments": "8166636f6c6f7572", "read": "confirmed", "after": "1024" })
@@ -280,16 +317,23 @@ fn type_section(name: &str, schema: &Value, types: &Value) -> String {
 /// The values of an enum, or the fields of a struct with the optional ones last.
 fn type_table(schema: &Value, types: &Value) -> Option<String> {
     if schema["oneOf"].is_array() {
-        let value = |value: &Value| row(&[&format!("`{}`", string(&value["const"])), string(&value["description"])]);
-        return Some(format!("| value | meaning |\n| --- | --- |\n{}", lines(list(&schema["oneOf"]).map(value))));
+        let value = |value: &Value| {
+            row(&[&format!("`{}`", string(&value["const"])), string(&value["description"])])
+        };
+        return Some(format!(
+            "| value | meaning |\n| --- | --- |\n{}",
+            lines(list(&schema["oneOf"]).map(value))
+        ));
     }
     let (fields, required) = (&schema["properties"], required(schema));
-    let optional = fields.as_object()?.keys().map(String::as_str).filter(|name| !required.contains(name));
+    let optional =
+        fields.as_object()?.keys().map(String::as_str).filter(|name| !required.contains(name));
     let names = required.iter().copied().chain(optional);
     field_table("field", names.map(|name| (name, &fields[name], required.contains(&name))), types)
 }
 
-/// A table of fields, each given as name, schema and whether it is required. `None` if there are no fields.
+/// A table of fields, each given as name, schema and whether it is required. `None` if there are no
+/// fields.
 fn field_table<'a>(
     heading: &str,
     fields: impl Iterator<Item = (&'a str, &'a Value, bool)>,
@@ -297,9 +341,16 @@ fn field_table<'a>(
 ) -> Option<String> {
     let rows = lines(fields.map(|(name, schema, required)| {
         let presence = if required { "always" } else { "optional" };
-        row(&[&format!("`{name}`"), &link(&label(schema), types), presence, string(&schema["description"])])
+        row(&[
+            &format!("`{name}`"),
+            &link(&label(schema), types),
+            presence,
+            string(&schema["description"]),
+        ])
     }));
-    (!rows.is_empty()).then(|| format!("| {heading} | type | present | meaning |\n| --- | --- | --- | --- |\n{rows}"))
+    (!rows.is_empty()).then(|| {
+        format!("| {heading} | type | present | meaning |\n| --- | --- | --- | --- |\n{rows}")
+    })
 }
 
 fn string(value: &Value) -> &str {
@@ -342,7 +393,11 @@ fn link(label: &str, types: &Value) -> String {
 }
 
 fn anchor(heading: &str) -> String {
-    heading.to_ascii_lowercase().chars().filter(|c| c.is_ascii_alphanumeric() || "-_".contains(*c)).collect()
+    heading
+        .to_ascii_lowercase()
+        .chars()
+        .filter(|c| c.is_ascii_alphanumeric() || "-_".contains(*c))
+        .collect()
 }
 
 /// Puts the worked example's values where a type knows only some bytes or some text.
@@ -356,12 +411,18 @@ fn realistic(key: &str, value: Value) -> Value {
         }
         // Its message names its stage.
         ("error", error) => error,
-        (_, Value::Object(map)) => map.into_iter().map(|(key, value)| (key.clone(), realistic(&key, value))).collect(),
+        (_, Value::Object(map)) => {
+            map.into_iter().map(|(key, value)| (key.clone(), realistic(&key, value))).collect()
+        }
         (key, Value::Array(items)) => items.into_iter().map(|item| realistic(key, item)).collect(),
         // Other fields of this name are counts.
-        ("payments", Value::String(text)) if text.parse::<u64>().is_err() => hex::encode(payment.to_bytes()).into(),
+        ("payments", Value::String(text)) if text.parse::<u64>().is_err() => {
+            hex::encode(payment.to_bytes()).into()
+        }
         ("receipt", Value::String(_)) => hex::encode(example::receipt().to_bytes()).into(),
-        ("id" | "ids", Value::String(text)) if text.len() == 64 => hex::encode(payment.payment.id().0.0).into(),
+        ("id" | "ids", Value::String(text)) if text.len() == 64 => {
+            hex::encode(payment.payment.id().0.0).into()
+        }
         ("payer" | "counterparty", Value::String(text)) if text.starts_with("smt") => {
             payment.payment.payer.address().to_bech32(Hrp::Dev).into()
         }

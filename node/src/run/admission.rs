@@ -7,16 +7,21 @@ use smt_replica::peers::Identity;
 use smt_types::Genesis;
 use std::path::Path;
 
-/// Refuses a follower that no replica can have admitted, and a list of peers that would keep nobody out.
+/// Refuses a follower that no replica can have admitted, and a list of peers that would keep nobody
+/// out.
 pub(crate) fn check(settings: &RunSettings, genesis: &Genesis, state: &Path) -> anyhow::Result<()> {
     if !genesis.is_closed() {
-        ensure!(settings.admit.is_empty(), "admit is set, but this network is open: anybody can follow it");
+        ensure!(
+            settings.admit.is_empty(),
+            "admit is set, but this network is open: anybody can follow it"
+        );
         return Ok(());
     }
     ensure!(
         settings.keys.is_some() || Identity::read(state)?.is_some(),
-        "this network is closed, so only its operators can run a follower. To use it, `smt-node network add` is enough. If you are an \
-         operator, create a peer id with `smt-node init --state {}`, and start the replicas with --admit PEER",
+        "this network is closed, so only its operators can run a follower. To use it, `smt-node \
+         network add` is enough. If you are an operator, create a peer id with `smt-node init \
+         --state {}`, and start the replicas with --admit PEER",
         state.display()
     );
     Ok(())
@@ -24,5 +29,8 @@ pub(crate) fn check(settings: &RunSettings, genesis: &Genesis, state: &Path) -> 
 
 /// A replica gives no reason when it refuses a peer.
 pub(super) fn reminder(peer: PeerId) -> String {
-    format!("smt-node: this network is closed, so only replicas that run with --admit {peer} serve this node")
+    format!(
+        "smt-node: this network is closed, so only replicas that run with --admit {peer} serve \
+         this node"
+    )
 }

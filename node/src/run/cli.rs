@@ -49,28 +49,32 @@ const CACHE_BYTES: usize = 128 << 20;
 /// Limit for unflushed writes, bytes.
 const WRITE_BUFFER_BYTES: usize = 128 << 20;
 
-/// Interval between checks that the replica still runs, in which role, and whether the system clock was set back.
+/// Interval between checks that the replica still runs, in which role, and whether the system clock
+/// was set back.
 const LOOK: Duration = Duration::from_millis(200);
 
 /// Run one replica of a network, or a follower of one shard.
 ///
 /// A replica finds the others through --address-book, or through any running replica given with
-/// --bootnode. Replicas sign their addresses and pass them on. --listen and --announce set this replica's address. If
-/// `smt-node init` has created an identity in the state directory, it replaces that of the key file.
+/// --bootnode. Replicas sign their addresses and pass them on. --listen and --announce set this
+/// replica's address. If `smt-node init` has created an identity in the state directory, it
+/// replaces that of the key file.
 ///
-/// A replica with keys of the genesis refuses to start without its store. Before its very first start, run
-/// `smt-node init --first-start --state DIR`.
+/// A replica with keys of the genesis refuses to start without its store. Before its very first
+/// start, run `smt-node init --first-start --state DIR`.
 ///
-/// A follower (--follow) needs no key file. It fetches the shard's state from replicas, checks each cut, answers
-/// queries, serves proofs and forwards payments. It does not vote.
+/// A follower (--follow) needs no key file. It fetches the shard's state from replicas, checks each
+/// cut, answers queries, serves proofs and forwards payments. It does not vote.
 ///
-/// When the JSON-RPC endpoint is ready, one line `ready {"rpc":…,"peer":…}` appears on standard output. Ctrl-C or
-/// SIGTERM stops the node within five seconds. The exit code is 1 if it stops by itself.
+/// When the JSON-RPC endpoint is ready, one line `ready {"rpc":…,"peer":…}` appears on standard
+/// output. Ctrl-C or SIGTERM stops the node within five seconds. The exit code is 1 if it stops by
+/// itself.
 ///
-/// Settings come from defaults, the file of --config, environment variables and flags; later ones win. In the file,
-/// keys are the flags' names with underscores; --rpc is `rpc_addr`, and the endpoint's limits are in the table `rpc`.
-/// Environment variables are SMT_GENESIS, SMT_RPC_ADDR, SMT_RPC_BATCH_CALLS_MAX, … `smt-node config show --origin` with
-/// the same flags shows each value and its source.
+/// Settings come from defaults, the file of --config, environment variables and flags; later ones
+/// win. In the file, keys are the flags' names with underscores; --rpc is `rpc_addr`, and the
+/// endpoint's limits are in the table `rpc`. Environment variables are SMT_GENESIS, SMT_RPC_ADDR,
+/// SMT_RPC_BATCH_CALLS_MAX, … `smt-node config show --origin` with the same flags shows each value
+/// and its source.
 #[derive(Debug, Args)]
 pub struct RunCommand {
     /// Read settings from this TOML file.
@@ -82,12 +86,12 @@ pub struct RunCommand {
     /// The network's address book. Not needed with --bootnode.
     #[arg(long, value_name = "FILE")]
     address_book: Option<PathBuf>,
-    /// Address of a running replica, through which the others are found: /ip4/ADDRESS/tcp/PORT/p2p/PEER or
-    /// /dns4/NAME/tcp/PORT/p2p/PEER. May be repeated.
+    /// Address of a running replica, through which the others are found:
+    /// /ip4/ADDRESS/tcp/PORT/p2p/PEER or /dns4/NAME/tcp/PORT/p2p/PEER. May be repeated.
     #[arg(long = "bootnode", value_name = "MULTIADDR")]
     bootnodes: Vec<String>,
-    /// On a closed network: serve the node with this peer id although it has no seat, such as a follower. It can then
-    /// read everything. May be repeated.
+    /// On a closed network: serve the node with this peer id although it has no seat, such as a
+    /// follower. It can then read everything. May be repeated.
     #[arg(long, value_name = "PEER")]
     admit: Vec<String>,
     /// Address that peers reach this replica at, if it differs from --listen. May be repeated.
@@ -96,61 +100,67 @@ pub struct RunCommand {
     /// This replica's key file.
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
-    /// New keys for this replica's seat, made by `smt-node seat request`. The node changes to them when the committee has
-    /// approved them.
+    /// New keys for this replica's seat, made by `smt-node seat request`. The node changes to them
+    /// when the committee has approved them.
     #[arg(long, value_name = "FILE")]
     next_keys: Option<PathBuf>,
-    /// Follow this shard (0.2.1, or root) without keys and without voting: answer queries, serve proofs and forward
-    /// payments.
+    /// Follow this shard (0.2.1, or root) without keys and without voting: answer queries, serve
+    /// proofs and forward payments.
     #[arg(long, value_name = "SHARD")]
     follow: Option<String>,
     /// State directory. It belongs to one replica of one network.
     #[arg(long, value_name = "DIR")]
     state: Option<PathBuf>,
-    /// Address for JSON-RPC clients. Port 0 lets the system choose [default: from the address book, or 127.0.0.1:9401]
+    /// Address for JSON-RPC clients. Port 0 lets the system choose [default: from the address book,
+    /// or 127.0.0.1:9401]
     #[arg(long, value_name = "ADDRESS:PORT")]
     rpc: Option<SocketAddr>,
-    /// Address for peers [default: from the address book, or /ip4/127.0.0.1/tcp/9400; a free port for a follower]
+    /// Address for peers [default: from the address book, or /ip4/127.0.0.1/tcp/9400; a free port
+    /// for a follower]
     #[arg(long, value_name = "MULTIADDR")]
     listen: Option<String>,
-    /// Delete payments older than N epochs; at least 64. 0 keeps all. Balances, proofs and votes do not need old
-    /// payments [default: 0]
+    /// Delete payments older than N epochs; at least 64. 0 keeps all. Balances, proofs and votes do
+    /// not need old payments [default: 0]
     #[arg(long, value_name = "N")]
     retain_epochs: Option<u64>,
     /// Keep about SIZE of history, such as 12GiB, but at least 64 epochs.
     /// 0 sets no limit [default: 0]
     #[arg(long, value_name = "SIZE", value_parser = smt_base::text::size)]
     retain_bytes: Option<u64>,
-    /// Keep the shard's whole history in this directory, as files that anybody can copy and verify. The node deletes nothing from its store
-    /// before it is in there, and fetches the epochs that it has missed.
+    /// Keep the shard's whole history in this directory, as files that anybody can copy and verify.
+    /// The node deletes nothing from its store before it is in there, and fetches the epochs that
+    /// it has missed.
     #[arg(long, value_name = "DIR")]
     archive: Option<PathBuf>,
-    /// A published archive, from which the node fetches the epochs that its peers do not have. May be repeated.
+    /// A published archive, from which the node fetches the epochs that its peers do not have. May
+    /// be repeated.
     #[arg(long = "archive-url", value_name = "URL")]
     archive_urls: Vec<String>,
-    /// Pause when less than N MiB of disk space is free. A paused replica does not vote, and soon refuses reads. It
-    /// resumes when there is space [default: 1024]
+    /// Pause when less than N MiB of disk space is free. A paused replica does not vote, and soon
+    /// refuses reads. It resumes when there is space [default: 1024]
     #[arg(long, value_name = "N")]
     disk_reserve_mib: Option<u32>,
-    /// Use no wire version newer than N. During an upgrade, set it to that of the previous release, so that you can still
-    /// roll back [default: 14]
+    /// Use no wire version newer than N. During an upgrade, set it to that of the previous release,
+    /// so that you can still roll back [default: 14]
     #[arg(long, value_name = "N")]
     wire_version_max: Option<u16>,
-    /// Directory with the network's proving keys. With it, a second process proves the network's state.
-    /// One prover is enough for a network.
+    /// Directory with the network's proving keys. With it, a second process proves the network's
+    /// state. One prover is enough for a network.
     #[arg(long, value_name = "DIR")]
     circuits: Option<PathBuf>,
-    /// Serve a faucet with this key, made by `smt-node faucet new`. Without --keys and --follow, the node follows the
-    /// shard of the faucet's account. Use a key on one node only.
+    /// Serve a faucet with this key, made by `smt-node faucet new`. Without --keys and --follow,
+    /// the node follows the shard of the faucet's account. Use a key on one node only.
     #[arg(long, value_name = "FILE")]
     faucet_key: Option<PathBuf>,
-    /// What the faucet pays a client that names no amount [default: the deposit for 200 units of storage]
+    /// What the faucet pays a client that names no amount [default: the deposit for 200 units of
+    /// storage]
     #[arg(long, value_name = "N")]
     faucet_amount: Option<u64>,
     /// The most that the faucet pays one client in a day [default: 10 times --faucet-amount]
     #[arg(long, value_name = "N")]
     faucet_client_daily: Option<u64>,
-    /// The most that the faucet pays all clients in a day [default: 1000 times --faucet-client-daily]
+    /// The most that the faucet pays all clients in a day [default: 1000 times
+    /// --faucet-client-daily]
     #[arg(long, value_name = "N")]
     faucet_daily: Option<u64>,
     /// The endpoint of the network's faucet, to which this node refers its clients.
@@ -164,7 +174,9 @@ impl RunCommand {
     /// # Errors
     /// [`ConfigError`].
     pub fn settings(&self, log: Option<&str>) -> Result<Layered<RunSettings>, ConfigError> {
-        let path = |path: &Option<PathBuf>| path.as_ref().map(|path| Value::from(path.to_string_lossy().into_owned()));
+        let path = |path: &Option<PathBuf>| {
+            path.as_ref().map(|path| Value::from(path.to_string_lossy().into_owned()))
+        };
         let texts = |texts: &Vec<String>| (!texts.is_empty()).then(|| Value::from(texts.clone()));
         let flags = [
             ("--genesis", "genesis", path(&self.genesis)),
@@ -187,7 +199,11 @@ impl RunCommand {
             ("--circuits", "circuits", path(&self.circuits)),
             ("--faucet-key", "faucet_key", path(&self.faucet_key)),
             ("--faucet-amount", "faucet_amount", self.faucet_amount.map(Value::from)),
-            ("--faucet-client-daily", "faucet_client_daily", self.faucet_client_daily.map(Value::from)),
+            (
+                "--faucet-client-daily",
+                "faucet_client_daily",
+                self.faucet_client_daily.map(Value::from),
+            ),
             ("--faucet-daily", "faucet_daily", self.faucet_daily.map(Value::from)),
             ("--faucet-url", "faucet_url", self.faucet_url.clone().map(Value::from)),
             ("--log", "log", log.map(Value::from)),
@@ -209,13 +225,21 @@ impl RunCommand {
 type Observer<'a> = &'a mut dyn FnMut(&Member);
 
 /// Runs a node until it is interrupted.
-pub(crate) fn run_observed(settings: &RunSettings, observe: Observer<'_>) -> anyhow::Result<ExitCode> {
-    let ended = process::block_on(Some(process::half_of_cores()), serve(settings, Instant::now(), observe));
+pub(crate) fn run_observed(
+    settings: &RunSettings,
+    observe: Observer<'_>,
+) -> anyhow::Result<ExitCode> {
+    let ended =
+        process::block_on(Some(process::half_of_cores()), serve(settings, Instant::now(), observe));
     smt_server::http::end();
     ended
 }
 
-async fn serve(settings: &RunSettings, started: Instant, observe: Observer<'_>) -> anyhow::Result<ExitCode> {
+async fn serve(
+    settings: &RunSettings,
+    started: Instant,
+    observe: Observer<'_>,
+) -> anyhow::Result<ExitCode> {
     process::raise_open_files();
     let mut interrupts = Interrupts::of_service()?;
     let (mut settings, mut started, mut prover) = (settings.clone(), started, None);
@@ -247,7 +271,11 @@ async fn serve(settings: &RunSettings, started: Instant, observe: Observer<'_>) 
     }
 }
 
-fn start_prover(settings: &RunSettings, genesis: &Genesis, rpc: SocketAddr) -> Option<JoinHandle<()>> {
+fn start_prover(
+    settings: &RunSettings,
+    genesis: &Genesis,
+    rpc: SocketAddr,
+) -> Option<JoinHandle<()>> {
     // Without it, another node may prove.
     let circuits = settings.circuits.as_deref()?;
     match child::provable(genesis, Some(circuits)) {
@@ -263,7 +291,8 @@ fn start_prover(settings: &RunSettings, genesis: &Genesis, rpc: SocketAddr) -> O
 enum End {
     Interrupted,
     Failed(String),
-    /// It has got its seat or lost it. Followers and replicas connect in different ways, so it starts anew.
+    /// It has got its seat or lost it. Followers and replicas connect in different ways, so it
+    /// starts anew.
     NewRole,
     /// The system clock was set back. A running replica's time cannot go back, so it starts anew.
     ClockSetBack,
@@ -330,24 +359,37 @@ struct Addresses {
 
 impl Addresses {
     /// From the settings, else from the address book, else on this machine alone.
-    fn of(settings: &RunSettings, entry: Option<&Place>, node: NodeId) -> anyhow::Result<Addresses> {
+    fn of(
+        settings: &RunSettings,
+        entry: Option<&Place>,
+        node: NodeId,
+    ) -> anyhow::Result<Addresses> {
         let listen = match (&settings.listen, entry) {
             (Some(text), _) => socket_addr(text).with_context(|| format!("listen is {text:?}"))?,
-            // A replica known by name, or by the address of a router in front of it, may have any address: it listens on all.
-            (None, Some(entry)) => own(&entry.addr).or_else(|| everywhere(&entry.addr)).context("the address book")?,
+            // A replica known by name, or by the address of a router in front of it, may have any
+            // address: it listens on all.
+            (None, Some(entry)) => {
+                own(&entry.addr).or_else(|| everywhere(&entry.addr)).context("the address book")?
+            }
             // Nobody connects to a follower.
-            (None, None) if node.is_follower() => SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0),
+            (None, None) if node.is_follower() => {
+                SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0)
+            }
             (None, None) => LISTEN_DEFAULT,
         };
-        let mut announce: Vec<Multiaddr> = settings.announce.iter().filter_map(|text| text.parse().ok()).collect();
-        // Without `listen`, the book is all that the operator has said. With it, the book only fills in an unspecified address.
+        let mut announce: Vec<Multiaddr> =
+            settings.announce.iter().filter_map(|text| text.parse().ok()).collect();
+        // Without `listen`, the book is all that the operator has said. With it, the book only
+        // fills in an unspecified address.
         let is_right = |entry: &&Place| {
-            settings.listen.is_none() || (listen.ip().is_unspecified() && leads_to(&entry.addr, listen))
+            settings.listen.is_none()
+                || (listen.ip().is_unspecified() && leads_to(&entry.addr, listen))
         };
         if let Some(entry) = entry.filter(is_right).filter(|_| announce.is_empty()) {
             if !leads_to(&entry.addr, listen) {
                 tracing::warn!(
-                    "announcing {} from the address book, which is no address of this machine. Set --announce if the replica has moved",
+                    "announcing {} from the address book, which is no address of this machine. \
+                     Set --announce if the replica has moved",
                     entry.addr
                 );
             }
@@ -355,7 +397,8 @@ impl Addresses {
         }
         ensure!(
             node.is_follower() || !announce.is_empty() || !listen.ip().is_unspecified(),
-            "listen is {}, which is no address that peers can reach: add --announce /ip4/ADDRESS/tcp/PORT",
+            "listen is {}, which is no address that peers can reach: add --announce \
+             /ip4/ADDRESS/tcp/PORT",
             multiaddr(listen)
         );
         let rpc = settings.rpc_addr.or(entry.map(|entry| entry.rpc)).unwrap_or(RPC_DEFAULT);
@@ -370,10 +413,12 @@ impl Addresses {
 
 /// The socket address, unless it is a name or no address of this machine.
 fn own(entry: &Multiaddr) -> Option<SocketAddr> {
-    socket_addr(&entry.to_string()).filter(|addr| std::net::TcpListener::bind((addr.ip(), 0)).is_ok())
+    socket_addr(&entry.to_string())
+        .filter(|addr| std::net::TcpListener::bind((addr.ip(), 0)).is_ok())
 }
 
-/// Whether an entry of the address book can mean a replica that listens on this machine at this port. A name may lead anywhere.
+/// Whether an entry of the address book can mean a replica that listens on this machine at this
+/// port. A name may lead anywhere.
 fn leads_to(entry: &Multiaddr, listen: SocketAddr) -> bool {
     let is_here = socket_addr(&entry.to_string()).is_none() || own(entry).is_some();
     is_here && everywhere(entry).is_some_and(|any| any.port() == listen.port())
@@ -382,8 +427,11 @@ fn leads_to(entry: &Multiaddr, listen: SocketAddr) -> bool {
 /// All addresses of this machine, with this port.
 fn everywhere(entry: &Multiaddr) -> Option<SocketAddr> {
     let port = entry.to_string().rsplit('/').next()?.parse().ok()?;
-    let any =
-        if entry.to_string().starts_with("/ip6/") { IpAddr::from([0u16; 8]) } else { Ipv4Addr::UNSPECIFIED.into() };
+    let any = if entry.to_string().starts_with("/ip6/") {
+        IpAddr::from([0u16; 8])
+    } else {
+        Ipv4Addr::UNSPECIFIED.into()
+    };
     Some(SocketAddr::new(any, port))
 }
 
@@ -396,13 +444,20 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let genesis_dir = genesis.with_file_name("");
     let faucet_key = settings.faucet_key.as_deref().map(crate::faucet::read_key).transpose()?;
     let follow = match (&settings.follow, &settings.keys, &faucet_key) {
-        (None, None, Some(key)) => Some(key.public().address().shard(read_genesis(&genesis)?.level).to_string()),
+        (None, None, Some(key)) => {
+            Some(key.public().address().shard(read_genesis(&genesis)?.level).to_string())
+        }
         (follow, ..) => follow.clone(),
     };
-    let keys = if follow.is_some() { PathBuf::new() } else { required(&settings.keys, "keys")?.to_owned() };
+    let keys = if follow.is_some() {
+        PathBuf::new()
+    } else {
+        required(&settings.keys, "keys")?.to_owned()
+    };
     let state = required(&settings.state, "state")?.to_owned();
     let (book, dir) = (settings.address_book.clone(), state.clone());
-    let bootnodes: Vec<PeerAddr> = settings.bootnodes.iter().filter_map(|text| bootnode(text)).collect();
+    let bootnodes: Vec<PeerAddr> =
+        settings.bootnodes.iter().filter_map(|text| bootnode(text)).collect();
     let clock = Clock::start();
     // Both block: they compute a hash for each account. Signals are still handled.
     let read = move || match follow {
@@ -410,8 +465,19 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         None => ReplicaFiles::read(&genesis, book.as_deref(), &keys, &dir),
     };
     let files = tokio::task::spawn_blocking(read).await??;
-    let next_secrets = settings.next_keys.as_deref().map(|file| files.next_keys(file, &state)).transpose()?;
-    let ReplicaFiles { genesis, genesis_hash, network, book, node, place, secrets, is_successor, faucet } = files;
+    let next_secrets =
+        settings.next_keys.as_deref().map(|file| files.next_keys(file, &state)).transpose()?;
+    let ReplicaFiles {
+        genesis,
+        genesis_hash,
+        network,
+        book,
+        node,
+        place,
+        secrets,
+        is_successor,
+        faucet,
+    } = files;
     admission::check(settings, &genesis, &state)?;
     if let Some(key) = &faucet_key {
         faucet::check(key.public().address(), &genesis, node.shard)?;
@@ -420,12 +486,15 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let place = place.filter(|_| !is_successor || settings.listen.is_none());
     let addresses = Addresses::of(settings, place.as_ref(), node)?;
     let is_first_start = first_start::is_permitted(&state);
-    // Later keys may be waiting for their seat. If they have it already, the core does not vote from a new store.
+    // Later keys may be waiting for their seat. If they have it already, the core does not vote
+    // from a new store.
     ensure!(
         is_first_start || node.is_follower() || is_successor || Store::exists(&state),
-        "there is no store in {dir}, and replica {node} must not forget what it has signed. If it has run before, mount its volume or \
-         correct --state. If its store is lost, give the seat new keys with `smt-node seat request` (see \"A lost disk\" in the book). Only if these keys have never \
-         run, permit their first start with `smt-node init --first-start --state {dir}`",
+        "there is no store in {dir}, and replica {node} must not forget what it has signed. If it \
+         has run before, mount its volume or correct --state. If its store is lost, give the seat \
+         new keys with `smt-node seat request` (see \"A lost disk\" in the book). Only if these \
+         keys have never run, permit their first start with `smt-node init --first-start --state \
+         {dir}`",
         dir = std::path::absolute(&state).unwrap_or_else(|_| state.clone()).display()
     );
     // Bind the port first, so that a busy port is reported before a store is created.
@@ -443,7 +512,8 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let names = Arc::new(Names::new(known.chain(&addresses.announce)));
     names.clone().look_up().await;
     let is_loopback = |entry: &Multiaddr| names.of(entry).iter().any(|at| at.ip().is_loopback());
-    // A follower accepts loopback addresses if its bootnode has one, or its address book has no others.
+    // A follower accepts loopback addresses if its bootnode has one, or its address book has no
+    // others.
     let is_found_on_loopback = if node.is_follower() {
         // Without any address given, only stored records are used, which were checked on arrival.
         (bootnodes.is_empty() && book.values().all(|entry| is_loopback(&entry.addr)))
@@ -461,7 +531,10 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         genesis_hash,
         network: network.clone(),
         peer_book: peer_book.clone(),
-        records: Arc::new(Records::new(genesis_hash, network.clone(), is_found_on_loopback).sharing(roster.clone())),
+        records: Arc::new(
+            Records::new(genesis_hash, network.clone(), is_found_on_loopback)
+                .sharing(roster.clone()),
+        ),
         roster: roster.clone(),
         clock,
     });
@@ -478,7 +551,10 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         network: network.clone(),
         genesis: view.genesis.clone(),
         genesis_hash,
-        params: Params { account_histories: settings.account_histories, ..params(view.genesis.epoch_ms) },
+        params: Params {
+            account_histories: settings.account_histories,
+            ..params(view.genesis.epoch_ms)
+        },
         listen: addresses.listen.clone(),
         loopback,
         peer_book,
@@ -488,7 +564,9 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         archive: settings.archive(&state).map_err(|broken| anyhow::anyhow!(broken.rule))?,
     };
     let context = StoreContext::new(CACHE_BYTES, WRITE_BUFFER_BYTES);
-    let opened = tokio::task::spawn_blocking(move || start::open(replica, &context)).await?.map_err(with_advice)?;
+    let opened = tokio::task::spawn_blocking(move || start::open(replica, &context))
+        .await?
+        .map_err(with_advice)?;
     first_start::use_up(&state)
         .with_context(|| format!("cannot delete {}", state.join(first_start::FILE).display()))?;
     let (node, secrets, candidate) = (opened.node(), opened.secrets().clone(), opened.candidate());
@@ -497,9 +575,11 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         tracing::warn!(%error, "cannot remove temporary files from {}", state.display());
     }
     let faucet = match (faucet_key, faucet) {
-        (Some(key), _) => {
-            Faucet::Paying(Box::new(Purse::open(key, faucet::allowance(settings, &view.genesis.limits), &state)?))
-        }
+        (Some(key), _) => Faucet::Paying(Box::new(Purse::open(
+            key,
+            faucet::allowance(settings, &view.genesis.limits),
+            &state,
+        )?)),
         (None, Some(key)) => Faucet::Paying(Box::new(Purse::development(key, &view.genesis))),
         (None, None) => Faucet::None { url: settings.faucet_url.clone() },
     };
@@ -508,9 +588,12 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let listener = listener.with_admin(admin);
     let front = Front { listener, config: settings.rpc.clone(), faucet };
     let retention = Retention { epochs: settings.retain_epochs, bytes: settings.retain_bytes };
-    if view.genesis.limits.prices.is_some() && (settings.retain_epochs, settings.retain_bytes) == (0, 0) {
+    if view.genesis.limits.prices.is_some()
+        && (settings.retain_epochs, settings.retain_bytes) == (0, 0)
+    {
         tracing::warn!(
-            "this node keeps its whole history, so strangers can fill its disk; set --retain-bytes, with --archive if it should keep old payments"
+            "this node keeps its whole history, so strangers can fill its disk; set \
+             --retain-bytes, with --archive if it should keep old payments"
         );
     }
     let mut member = Member::start(opened, view.clone(), front, retention).await?;
@@ -533,8 +616,11 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         }
     });
     announce();
-    let partners =
-        BTreeSet::from_iter(if node.is_follower() { hosts(node, &network, peer) } else { network.partners(node) });
+    let partners = BTreeSet::from_iter(if node.is_follower() {
+        hosts(node, &network, peer)
+    } else {
+        network.partners(node)
+    });
     let known = partners.iter().filter_map(|other| book.get(other)).map(Place::peer_addr);
     let fixed: Vec<PeerAddr> = known.chain(bootnodes.iter().cloned()).collect();
     let is_kept = partners.iter().any(|other| view.records.of(*other).is_some());
@@ -542,7 +628,8 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         !node.is_follower() || !fixed.is_empty() || is_kept,
         "a follower must know a replica: add --bootnode or --address-book"
     );
-    let is_far = fixed.iter().any(|entry| names.of(&entry.addr).iter().any(|at| !at.ip().is_loopback()));
+    let is_far =
+        fixed.iter().any(|entry| names.of(&entry.addr).iter().any(|at| !at.ip().is_loopback()));
     for doubt in doubts(is_found_on_loopback, is_far, fixed.is_empty() && !is_kept) {
         tracing::warn!("{doubt}");
     }
@@ -563,7 +650,8 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         contacts: member.replica().contacts(),
         doubled: Box::new(move || {
             twin.step_back(
-                "another running node uses this replica's consensus key: stop one of the two and restart the other",
+                "another running node uses this replica's consensus key: stop one of the two and \
+                 restart the other",
             )
         }),
     };
@@ -573,8 +661,10 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     // For people. Programs read the line on standard output. Standard error may be closed.
     let ms = started.elapsed().as_millis();
     let kind = if node.is_follower() { "" } else { "replica " };
-    let said =
-        format!("smt-node: {kind}{node} serves {rpc}, peers at {peer}, genesis {genesis_hash}, {ms} ms after start");
+    let said = format!(
+        "smt-node: {kind}{node} serves {rpc}, peers at {peer}, genesis {genesis_hash}, {ms} ms \
+         after start"
+    );
     output::say(&said);
     let line = json!({
         "rpc": rpc,
@@ -583,7 +673,8 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         "replica": node.replica.0,
         "genesis": genesis_hash.to_hex(),
     });
-    // Standard output may be the log's pipe, so the node must neither wait for it nor end if it is closed.
+    // Standard output may be the log's pipe, so the node must neither wait for it nor end if it is
+    // closed.
     std::thread::spawn(move || drop(output::print(&format!("ready {line}"))));
     Ok((member, discovery, view.genesis.clone()))
 }
@@ -596,22 +687,26 @@ fn with_advice(error: StartError) -> anyhow::Error {
         return error;
     }
     error.context(
-        "the state directory is in use for another network, shard or seat: give this node its own with --state",
+        "the state directory is in use for another network, shard or seat: give this node its own \
+         with --state",
     )
 }
 
-/// Warnings about settings that may keep replicas apart. `is_far`: a given peer is on another machine. `is_alone`: no
-/// peer is given, and none is known from an earlier run.
+/// Warnings about settings that may keep replicas apart. `is_far`: a given peer is on another
+/// machine. `is_alone`: no peer is given, and none is known from an earlier run.
 fn doubts(is_found_on_loopback: bool, is_far: bool, is_alone: bool) -> Vec<&'static str> {
-    let alone =
-        is_alone.then_some("neither --address-book nor --bootnode is given: this replica waits for others to connect");
+    let alone = is_alone.then_some(
+        "neither --address-book nor --bootnode is given: this replica waits for others to connect",
+    );
     let hidden = (is_found_on_loopback && is_far).then_some(
-        "this replica announces a loopback address, which other machines cannot reach: set --listen or --announce",
+        "this replica announces a loopback address, which other machines cannot reach: set \
+         --listen or --announce",
     );
     alone.into_iter().chain(hidden).collect()
 }
 
-/// Replicas that a follower connects to: all of its shard, and half of each other shard of its district, chosen by its peer id.
+/// Replicas that a follower connects to: all of its shard, and half of each other shard of its
+/// district, chosen by its peer id.
 fn hosts(node: NodeId, network: &Network, peer: PeerId) -> Vec<NodeId> {
     let lot = peer.to_bytes().last().copied().unwrap_or_default();
     let some = |shard| {
@@ -624,6 +719,7 @@ fn hosts(node: NodeId, network: &Network, peer: PeerId) -> Vec<NodeId> {
 
 fn required<'a>(path: &'a Option<PathBuf>, key: &str) -> anyhow::Result<&'a Path> {
     let upper = key.to_uppercase();
-    path.as_deref()
-        .with_context(|| format!("{key} is not set: use --{key}, SMT_{upper} or {key} in the file of --config"))
+    path.as_deref().with_context(|| {
+        format!("{key} is not set: use --{key}, SMT_{upper} or {key} in the file of --config")
+    })
 }

@@ -1,4 +1,5 @@
-//! Checks the settings of a faucet with its own key against the network, and fills in their defaults.
+//! Checks the settings of a faucet with its own key against the network, and fills in their
+//! defaults.
 
 use super::settings::RunSettings;
 use anyhow::ensure;
@@ -7,7 +8,8 @@ use smt_server::faucet::Allowance;
 use smt_types::{Address, Genesis, Limits, NetworkKind, ShardAddress};
 use std::num::NonZeroU64;
 
-/// The default payment buys so many units of storage in an empty shard, which is enough for dozens of programs.
+/// The default payment buys so many units of storage in an empty shard, which is enough for dozens
+/// of programs.
 const UNITS: u64 = 200;
 /// Default payments that a client gets in a day.
 const CLIENT_PAYMENTS: u64 = 10;
@@ -15,30 +17,41 @@ const CLIENT_PAYMENTS: u64 = 10;
 const CLIENTS: u64 = 1_000;
 
 /// Refuses a faucet with the account `address` on a node of `shard`, unless it can work there.
-pub(super) fn check(address: Address, genesis: &Genesis, shard: ShardAddress) -> anyhow::Result<()> {
+pub(super) fn check(
+    address: Address,
+    genesis: &Genesis,
+    shard: ShardAddress,
+) -> anyhow::Result<()> {
     ensure!(
         genesis.kind() != NetworkKind::Value,
-        "faucet_key is set, but this network's money has value, and a faucet would give it to anybody"
+        "faucet_key is set, but this network's money has value, and a faucet would give it to \
+         anybody"
     );
     let (text, home) = (address.to_bech32(genesis.hrp()), address.shard(genesis.level));
     ensure!(
         home == shard,
-        "the faucet's account {text} is in shard {home}, but this node is in shard {shard}. \
-         Run the faucet on a node of its own, without --keys and --follow"
+        "the faucet's account {text} is in shard {home}, but this node is in shard {shard}. Run \
+         the faucet on a node of its own, without --keys and --follow"
     );
     if !genesis.faucets.contains(&address) {
-        tracing::warn!("the genesis does not name {text} as a faucet, so it has only the money that is sent to it");
+        tracing::warn!(
+            "the genesis does not name {text} as a faucet, so it has only the money that is sent \
+             to it"
+        );
     }
     Ok(())
 }
 
 /// The limits that are set, and defaults that fit them: amount ≤ client's day ≤ day.
 pub(super) fn allowance(settings: &RunSettings, limits: &Limits) -> Allowance {
-    let [amount, client_daily, daily] = [settings.faucet_amount, settings.faucet_client_daily, settings.faucet_daily]
-        .map(|set| set.map(NonZeroU64::get));
-    let usual = limits.prices.map_or(FAUCET_DEFAULT, |prices| prices.unit_price.0.saturating_mul(UNITS));
+    let [amount, client_daily, daily] =
+        [settings.faucet_amount, settings.faucet_client_daily, settings.faucet_daily]
+            .map(|set| set.map(NonZeroU64::get));
+    let usual =
+        limits.prices.map_or(FAUCET_DEFAULT, |prices| prices.unit_price.0.saturating_mul(UNITS));
     let amount = amount.unwrap_or(usual.min(client_daily.or(daily).unwrap_or(u64::MAX)));
-    let client_daily = client_daily.unwrap_or(amount.saturating_mul(CLIENT_PAYMENTS).min(daily.unwrap_or(u64::MAX)));
+    let client_daily = client_daily
+        .unwrap_or(amount.saturating_mul(CLIENT_PAYMENTS).min(daily.unwrap_or(u64::MAX)));
     Allowance { amount, client_daily, daily: daily.unwrap_or(client_daily.saturating_mul(CLIENTS)) }
 }
 
@@ -52,10 +65,12 @@ mod tests {
     #[test]
     fn defaults_fit_the_limits_that_are_set() {
         let of = |set: &[(&str, &str)]| {
-            let variables = set.iter().map(|(name, text)| (format!("SMT_FAUCET_{name}").into(), text.into()));
-            let layered =
-                Layered::<RunSettings>::load(None, variables, Vec::new()).map_err(|error| error.to_string())?;
-            let Allowance { amount, client_daily, daily } = allowance(layered.settings(), &Limits::PUBLIC);
+            let variables =
+                set.iter().map(|(name, text)| (format!("SMT_FAUCET_{name}").into(), text.into()));
+            let layered = Layered::<RunSettings>::load(None, variables, Vec::new())
+                .map_err(|error| error.to_string())?;
+            let Allowance { amount, client_daily, daily } =
+                allowance(layered.settings(), &Limits::PUBLIC);
             Ok::<_, String>([amount, client_daily, daily])
         };
         let key = ("KEY", "faucet.key");
@@ -80,8 +95,18 @@ mod tests {
         let address = genesis.faucets[0];
         let other = ShardAddress::all(1).find(|shard| !shard.contains(&address)).unwrap();
         check(address, &genesis, address.shard(1)).unwrap();
-        assert!(check(address, &genesis, other).unwrap_err().to_string().contains("without --keys and --follow"));
+        assert!(
+            check(address, &genesis, other)
+                .unwrap_err()
+                .to_string()
+                .contains("without --keys and --follow")
+        );
         let of_value = Genesis { purpose: Purpose::Value, ..genesis };
-        assert!(check(address, &of_value, address.shard(1)).unwrap_err().to_string().contains("has value"));
+        assert!(
+            check(address, &of_value, address.shard(1))
+                .unwrap_err()
+                .to_string()
+                .contains("has value")
+        );
     }
 }

@@ -1,5 +1,5 @@
-//! Reads genesis, address book and keys and checks them against each other before anything else starts. Errors name
-//! both files that do not fit together.
+//! Reads genesis, address book and keys and checks them against each other before anything else
+//! starts. Errors name both files that do not fit together.
 
 use smt_base::durable;
 use smt_consensus::Network;
@@ -179,15 +179,16 @@ pub struct ReplicaFiles {
     pub place: Option<Place>,
     /// Its secrets.
     pub secrets: ReplicaSecrets,
-    /// Whether they were made after the genesis. The address book then has the machine of an earlier key.
+    /// Whether they were made after the genesis. The address book then has the machine of an
+    /// earlier key.
     pub is_successor: bool,
     /// Its faucet account's key, if the genesis has such a faucet.
     pub faucet: Option<SecretKey>,
 }
 
 impl ReplicaFiles {
-    /// Reads the files and checks them against each other. An identity in `state` replaces that of the key file. Cost:
-    /// see [`network_of`].
+    /// Reads the files and checks them against each other. An identity in `state` replaces that of
+    /// the key file. Cost: see [`network_of`].
     ///
     /// # Errors
     /// [`FilesError`].
@@ -202,11 +203,17 @@ impl ReplicaFiles {
         let identity = Identity::read(state)?;
         let (genesis, network, genesis_hash, book) = network_from(genesis_file, book_file)?;
         if keys.development && !genesis.is_development() {
-            return Err(FilesError::DevelopmentKeys { keys: key_file.to_owned(), genesis: genesis_file.to_owned() });
+            return Err(FilesError::DevelopmentKeys {
+                keys: key_file.to_owned(),
+                genesis: genesis_file.to_owned(),
+            });
         }
         let mut secrets = keys.secrets();
         let Some(node) = keys.node.or_else(|| seat_of(&network, &secrets.key())) else {
-            return Err(FilesError::NoSeat { keys: key_file.to_owned(), genesis: genesis_file.to_owned() });
+            return Err(FilesError::NoSeat {
+                keys: key_file.to_owned(),
+                genesis: genesis_file.to_owned(),
+            });
         };
         let seat = network.committee(node.shard).and_then(|committee| committee.keys(node.replica));
         let place = book.as_ref().and_then(|book| book.places.get(&node)).cloned();
@@ -219,16 +226,25 @@ impl ReplicaFiles {
         };
         let (own, is_successor) = (secrets.public(), keys.joins.is_some());
         if let Some(found) = keys.joins.filter(|found| *found != genesis_hash) {
-            return Err(FilesError::OtherNetwork { keys: key_file.to_owned(), found, wanted: genesis_hash });
+            return Err(FilesError::OtherNetwork {
+                keys: key_file.to_owned(),
+                found,
+                wanted: genesis_hash,
+            });
         }
         if !is_successor && own.ed25519 != seat.ed25519 {
             return other_key("ed25519", own.ed25519.to_string(), seat.ed25519.to_string());
         }
         if !is_successor && own.jub != seat.jub {
-            return other_key("BabyJubJub", hex::encode(own.jub.as_bytes()), hex::encode(seat.jub.as_bytes()));
+            return other_key(
+                "BabyJubJub",
+                hex::encode(own.jub.as_bytes()),
+                hex::encode(seat.jub.as_bytes()),
+            );
         }
         // Peers would expect another identity at our address.
-        let source = if identity.is_some() { state.join(identity::FILE) } else { key_file.to_owned() };
+        let source =
+            if identity.is_some() { state.join(identity::FILE) } else { key_file.to_owned() };
         if let Some(identity) = identity {
             secrets = secrets.with_identity(identity.seed);
         }
@@ -238,11 +254,27 @@ impl ReplicaFiles {
             && !is_successor
         {
             let (found, wanted) = (peer.to_string(), place.peer.to_string());
-            return Err(FilesError::OtherPeer { keys: source, found, book: book_file.to_owned(), wanted, node });
+            return Err(FilesError::OtherPeer {
+                keys: source,
+                found,
+                book: book_file.to_owned(),
+                wanted,
+                node,
+            });
         }
         let listed = |key: &SecretKey| genesis.faucets.contains(&key.public().address());
         let faucet = keys.faucet_key().filter(listed);
-        Ok(ReplicaFiles { genesis, genesis_hash, network, book, node, place, secrets, is_successor, faucet })
+        Ok(ReplicaFiles {
+            genesis,
+            genesis_hash,
+            network,
+            book,
+            node,
+            place,
+            secrets,
+            is_successor,
+            faucet,
+        })
     }
 
     /// Reads keys that wait to replace these.
@@ -263,7 +295,8 @@ impl ReplicaFiles {
         }
     }
 
-    /// The same for a follower, which has no key file. Its identity is the one in `state`, or a new one at each start.
+    /// The same for a follower, which has no key file. Its identity is the one in `state`, or a new
+    /// one at each start.
     ///
     /// # Errors
     /// [`FilesError`].
@@ -274,15 +307,21 @@ impl ReplicaFiles {
         state: &Path,
     ) -> Result<ReplicaFiles, FilesError> {
         // These keys never sign anything.
-        let mut secrets = ReplicaSecrets::new(&ReplicaSeeds::generate().map_err(FilesError::Random)?);
+        let mut secrets =
+            ReplicaSecrets::new(&ReplicaSeeds::generate().map_err(FilesError::Random)?);
         if let Some(identity) = Identity::read(state)? {
             secrets = secrets.with_identity(identity.seed);
         }
         let (genesis, network, genesis_hash, book) = network_from(genesis_file, book_file)?;
-        let found = shard.parse::<ShardAddress>().ok().filter(|shard| shard.level() == genesis.level);
+        let found =
+            shard.parse::<ShardAddress>().ok().filter(|shard| shard.level() == genesis.level);
         let Some(found) = found else {
             let count = ShardAddress::count(genesis.level);
-            return Err(FilesError::NoSuchShard { shard: shard.to_owned(), genesis: genesis_file.to_owned(), count });
+            return Err(FilesError::NoSuchShard {
+                shard: shard.to_owned(),
+                genesis: genesis_file.to_owned(),
+                count,
+            });
         };
         let node = NodeId::follower(found);
         Ok(ReplicaFiles {
@@ -313,11 +352,17 @@ const QUICK_SHARDS_MAX: usize = 729;
 /// Genesis, network, genesis hash and address book.
 type Public = (Genesis, Network, Digest, Option<AddressBook>);
 
-pub(crate) fn network_from(genesis_file: &Path, book_file: Option<&Path>) -> Result<Public, FilesError> {
+pub(crate) fn network_from(
+    genesis_file: &Path,
+    book_file: Option<&Path>,
+) -> Result<Public, FilesError> {
     let book = book_file.map(AddressBook::read).transpose()?;
     let genesis = read_genesis(genesis_file)?;
     if genesis.committees.len() > QUICK_SHARDS_MAX {
-        smt_base::output::say(&format!("computing the first state of {} shards ...", genesis.committees.len()));
+        smt_base::output::say(&format!(
+            "computing the first state of {} shards ...",
+            genesis.committees.len()
+        ));
     }
     let of_genesis = |source| FilesError::Genesis { file: genesis_file.to_owned(), source };
     let (network, genesis_hash) = network_of(&genesis).map_err(of_genesis)?;

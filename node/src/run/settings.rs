@@ -15,8 +15,8 @@ use std::net::SocketAddr;
 use std::num::NonZeroU64;
 use std::path::{Path, PathBuf};
 
-/// Settings of `smt-node run`. Required are the genesis, the keys and the state directory, and an address book or a
-/// bootnode.
+/// Settings of `smt-node run`. Required are the genesis, the keys and the state directory, and an
+/// address book or a bootnode.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RunSettings {
@@ -28,12 +28,13 @@ pub struct RunSettings {
     pub bootnodes: Vec<String>,
     /// On a closed network: peer ids of the nodes without a seat that this replica serves.
     pub admit: Vec<String>,
-    /// Addresses where peers reach this replica; by default the listen address. The address book counts only without `listen`, or if that
-    /// names all addresses of the machine.
+    /// Addresses where peers reach this replica; by default the listen address. The address book
+    /// counts only without `listen`, or if that names all addresses of the machine.
     pub announce: Vec<String>,
     /// The replica's key file.
     pub keys: Option<PathBuf>,
-    /// A key file of `smt-node seat request`, used in place of `keys` once the committee has taken it.
+    /// A key file of `smt-node seat request`, used in place of `keys` once the committee has taken
+    /// it.
     pub next_keys: Option<PathBuf>,
     /// The shard to follow, instead of a key file.
     pub follow: Option<String>,
@@ -47,27 +48,32 @@ pub struct RunSettings {
     pub retain_epochs: u64,
     /// Keep about this many bytes of history, but at least 64 epochs; 0 sets no limit.
     pub retain_bytes: u64,
-    /// The directory of the node's archive. The node seals every epoch into it, and answers queries about old ones from it.
+    /// The directory of the node's archive. The node seals every epoch into it, and answers queries
+    /// about old ones from it.
     pub archive: Option<PathBuf>,
     /// Published archives, from which the node fetches the epochs that its peers do not have.
     pub archive_urls: Vec<String>,
-    /// Index the payments of each account. Without that, a node takes less CPU time and disk, and forwards such queries to a replica.
+    /// Index the payments of each account. Without that, a node takes less CPU time and disk, and
+    /// forwards such queries to a replica.
     pub account_histories: bool,
     /// Pause when fewer MiB of disk space are free.
     pub disk_reserve_mib: u32,
     /// The newest wire version to use.
     pub wire_version_max: u16,
-    /// Directory with the network's proving keys. With it, a second process proves the network's state.
+    /// Directory with the network's proving keys. With it, a second process proves the network's
+    /// state.
     pub circuits: Option<PathBuf>,
     /// The key of a faucet that this node serves.
     pub faucet_key: Option<PathBuf>,
-    /// What the faucet pays a client that names no amount; by default the deposit for 200 units of storage.
+    /// What the faucet pays a client that names no amount; by default the deposit for 200 units of
+    /// storage.
     #[serde(default, deserialize_with = "amount")]
     pub faucet_amount: Option<NonZeroU64>,
     /// The most that the faucet pays one client in a day; by default 10 times `faucet_amount`.
     #[serde(default, deserialize_with = "amount")]
     pub faucet_client_daily: Option<NonZeroU64>,
-    /// The most that the faucet pays all clients in a day; by default 1000 times `faucet_client_daily`.
+    /// The most that the faucet pays all clients in a day; by default 1000 times
+    /// `faucet_client_daily`.
     #[serde(default, deserialize_with = "amount")]
     pub faucet_daily: Option<NonZeroU64>,
     /// The endpoint of the network's faucet, to which a node without one refers its clients.
@@ -118,17 +124,21 @@ impl Settings for RunSettings {
         self.archive(Path::new(""))?;
         if !(PROTOCOL_VERSION_MIN..=PROTOCOL_VERSION).contains(&self.wire_version_max) {
             let rule = format!(
-                "this release's oldest wire version is {PROTOCOL_VERSION_MIN}, and its newest is {PROTOCOL_VERSION}"
+                "this release's oldest wire version is {PROTOCOL_VERSION_MIN}, and its newest is \
+                 {PROTOCOL_VERSION}"
             );
             return Err(Broken::new("wire_version_max", self.wire_version_max, rule));
         }
-        const RULE: &str = "must be /ip4/ADDRESS/tcp/PORT or /ip6/ADDRESS/tcp/PORT with a port of 1 to 65535";
-        const ADDRESS: &str =
-            "must be /ip4/ADDRESS/tcp/PORT, /ip6/ADDRESS/tcp/PORT or /dns4/NAME/tcp/PORT with a port of 1 to 65535";
-        let broken = |key: &str, text: &String, rule: &str| Err(Broken::new(key, format!("{text:?}"), rule));
+        const RULE: &str =
+            "must be /ip4/ADDRESS/tcp/PORT or /ip6/ADDRESS/tcp/PORT with a port of 1 to 65535";
+        const ADDRESS: &str = "must be /ip4/ADDRESS/tcp/PORT, /ip6/ADDRESS/tcp/PORT or \
+                               /dns4/NAME/tcp/PORT with a port of 1 to 65535";
+        let broken =
+            |key: &str, text: &String, rule: &str| Err(Broken::new(key, format!("{text:?}"), rule));
         if let Some(text) = &self.listen {
             // With an address book, peers know the port: it must not change.
-            let is_right = socket_addr(text).is_some_and(|addr| self.address_book.is_none() || addr.port() != 0);
+            let is_right = socket_addr(text)
+                .is_some_and(|addr| self.address_book.is_none() || addr.port() != 0);
             if !is_right {
                 return broken("listen", text, RULE);
             }
@@ -139,13 +149,21 @@ impl Settings for RunSettings {
         let dialled = |text: &String| socket_addr(text).is_none_or(|addr| is_plain(addr, true));
         if let Some(text) = self.announce.iter().find(|text| !dialled(text)) {
             // Peers would refuse a record with such an address.
-            return broken("announce", text, "must be an address of one machine that others can dial");
+            return broken(
+                "announce",
+                text,
+                "must be an address of one machine that others can dial",
+            );
         }
         if let (Some(shard), Some(_)) = (&self.follow, &self.keys) {
             return broken("follow", shard, "cannot be combined with keys: a follower has none");
         }
         if let (Some(shard), Some(_)) = (&self.follow, &self.next_keys) {
-            return broken("follow", shard, "cannot be combined with next_keys: a follower has no seat");
+            return broken(
+                "follow",
+                shard,
+                "cannot be combined with next_keys: a follower has no seat",
+            );
         }
         if self.announce.len() > ADDRESSES_MAX {
             let text = self.announce.join(",");
@@ -155,9 +173,11 @@ impl Settings for RunSettings {
             return broken("admit", text, "must be a peer id, as `smt-node init` prints it");
         }
         match self.bootnodes.iter().find(|text| bootnode(text).is_none()) {
-            Some(text) => {
-                broken("bootnodes", text, "must be /ip4/ADDRESS/tcp/PORT/p2p/PEER or /dns4/NAME/tcp/PORT/p2p/PEER")
-            }
+            Some(text) => broken(
+                "bootnodes",
+                text,
+                "must be /ip4/ADDRESS/tcp/PORT/p2p/PEER or /dns4/NAME/tcp/PORT/p2p/PEER",
+            ),
             None => Ok(()),
         }
     }
@@ -167,14 +187,20 @@ impl RunSettings {
     /// The archive of a node with the state directory `state`.
     pub(crate) fn archive(&self, state: &Path) -> Result<Option<ArchiveSettings>, Broken> {
         let broken = |url: &String, rule| Broken::new("archive_urls", format!("{url:?}"), rule);
-        let mirrors = self.archive_urls.iter().map(|url| Mirror::new(url).map_err(|rule| broken(url, rule)));
+        let mirrors =
+            self.archive_urls.iter().map(|url| Mirror::new(url).map_err(|rule| broken(url, rule)));
         let keeps_all = (self.retain_epochs, self.retain_bytes) == (0, 0);
-        let chosen =
-            ArchiveSettings::choose(self.archive.clone(), state, keeps_all, mirrors.collect::<Result<_, _>>()?);
+        let chosen = ArchiveSettings::choose(
+            self.archive.clone(),
+            state,
+            keeps_all,
+            mirrors.collect::<Result<_, _>>()?,
+        );
         match self.archive_urls.first().filter(|_| chosen.is_none()) {
-            Some(url) => {
-                Err(broken(url, "needs archive, because a node with a retention has no other place for old epochs"))
-            }
+            Some(url) => Err(broken(
+                url,
+                "needs archive, because a node with a retention has no other place for old epochs",
+            )),
             None => Ok(chosen),
         }
     }
@@ -184,7 +210,9 @@ impl RunSettings {
             let broken = |rule: String| Broken::new("faucet_url", format!("{url:?}"), rule);
             smt_wallet::names::endpoint(url).map_err(|error| broken(error.to_string()))?;
             if self.faucet_key.is_some() {
-                return Err(broken("cannot be combined with faucet_key: this node is the faucet".to_owned()));
+                return Err(broken(
+                    "cannot be combined with faucet_key: this node is the faucet".to_owned(),
+                ));
             }
         }
         let limits = [
@@ -192,13 +220,18 @@ impl RunSettings {
             ("faucet_client_daily", self.faucet_client_daily),
             ("faucet_daily", self.faucet_daily),
         ];
-        let mut set = limits.into_iter().filter_map(|(key, amount)| Some((key, amount?))).peekable();
+        let mut set =
+            limits.into_iter().filter_map(|(key, amount)| Some((key, amount?))).peekable();
         while let Some((key, amount)) = set.next() {
             if self.faucet_key.is_none() {
                 return Err(Broken::new(key, amount, "needs faucet_key"));
             }
             if let Some((next, max)) = set.peek().filter(|(_, max)| amount > *max) {
-                return Err(Broken::new(key, amount, format!("must not exceed {next}, which is {max}")));
+                return Err(Broken::new(
+                    key,
+                    amount,
+                    format!("must not exceed {next}, which is {max}"),
+                ));
             }
         }
         Ok(())
@@ -224,7 +257,11 @@ pub(crate) fn check_retained(epochs: u64) -> Result<(), Broken> {
         return Ok(());
     }
     // A replica that was offline for so long still needs them to catch up.
-    Err(Broken::new("retain_epochs", epochs, format!("must be at least {RETAINED_MIN}, or 0 to keep all")))
+    Err(Broken::new(
+        "retain_epochs",
+        epochs,
+        format!("must be at least {RETAINED_MIN}, or 0 to keep all"),
+    ))
 }
 
 /// Parses `/ip4/…/tcp/…/p2p/…`, also with a host name.
@@ -242,8 +279,10 @@ mod tests {
     #[test]
     fn addresses_are_checked_and_the_wallets_variable_is_no_setting() {
         let load = |name: &str, text: &str| {
-            let variables = vec![(name.into(), text.into()), ("SMT_RPC".into(), "http://127.0.0.1:1".into())];
-            Layered::<RunSettings>::load(None, variables, Vec::new()).map_err(|error| error.to_string())
+            let variables =
+                vec![(name.into(), text.into()), ("SMT_RPC".into(), "http://127.0.0.1:1".into())];
+            Layered::<RunSettings>::load(None, variables, Vec::new())
+                .map_err(|error| error.to_string())
         };
         let settings = load("SMT_RPC_ADDR", "127.0.0.1:0").unwrap();
         assert_eq!(settings.settings().rpc_addr, Some("127.0.0.1:0".parse().unwrap()));
@@ -255,8 +294,10 @@ mod tests {
         assert_eq!(load("SMT_BOOTNODES", two).unwrap().settings().bootnodes.len(), 2);
         // With an address book, the port must be fixed.
         let with_book = |port| {
-            let variables =
-                [("SMT_ADDRESS_BOOK", "n.toml".to_owned()), ("SMT_LISTEN", format!("/ip4/0.0.0.0/tcp/{port}"))];
+            let variables = [
+                ("SMT_ADDRESS_BOOK", "n.toml".to_owned()),
+                ("SMT_LISTEN", format!("/ip4/0.0.0.0/tcp/{port}")),
+            ];
             let variables = variables.map(|(name, text)| (name.into(), text.into()));
             Layered::<RunSettings>::load(None, variables, Vec::new()).is_ok()
         };

@@ -1,4 +1,5 @@
-//! Which wallet and which network a command uses. `wallet`, `object`, `light` and `receipt` all choose here.
+//! Which wallet and which network a command uses. `wallet`, `object`, `light` and `receipt` all
+//! choose here.
 //!
 //! | given | network | endpoint |
 //! | --- | --- | --- |
@@ -23,7 +24,8 @@ pub struct Choice {
     /// Directory for keys, networks and signed payments [default: $XDG_DATA_HOME/smt/wallet]
     #[arg(long, global = true, value_name = "DIR", env = "SMT_WALLET_DIR")]
     pub wallet_dir: Option<PathBuf>,
-    /// Name of the network; `local` is the development network on this machine [default: see `smt-node network list`]
+    /// Name of the network; `local` is the development network on this machine [default: see
+    /// `smt-node network list`]
     #[arg(long, global = true, value_name = "NAME", env = "SMT_NETWORK")]
     pub network: Option<NetworkName>,
 }
@@ -55,16 +57,19 @@ impl Choice {
         let named = if rpc.is_some() && self.network.is_none() { None } else { self.named()? };
         Ok(match named {
             None => Remote::new(rpc),
-            Some((name, named)) => {
-                Remote::named(name, Named { endpoints: rpc.map_or(named.endpoints, |url| vec![url]), ..named })
-            }
+            Some((name, named)) => Remote::named(
+                name,
+                Named { endpoints: rpc.map_or(named.endpoints, |url| vec![url]), ..named },
+            ),
         })
     }
 
-    /// The wallet's copy of a genesis: the one with `hash`, or else that of the chosen network. `advice`: what else the user can give.
+    /// The wallet's copy of a genesis: the one with `hash`, or else that of the chosen network.
+    /// `advice`: what else the user can give.
     pub(crate) fn pinned(&self, hash: Option<Digest>, advice: &str) -> Result<Network, Failure> {
         let named = if hash.is_some() && self.network.is_none() { None } else { self.named()? };
-        let missing = |what: &str| Failure::text(Exit::Usage, "no_genesis", format!("{what}: {advice}"));
+        let missing =
+            |what: &str| Failure::text(Exit::Usage, "no_genesis", format!("{what}: {advice}"));
         let hash = match (hash, named) {
             (Some(hash), Some((name, named))) if hash != named.genesis_hash => {
                 let text = format!("network {name} has genesis {}, not {hash}", named.genesis_hash);
@@ -73,7 +78,9 @@ impl Choice {
             (Some(hash), _) => hash,
             (None, Some((_, named))) => named.genesis_hash,
             (None, None) => {
-                return Err(missing("no network is chosen (--network NAME), or it is a development network"));
+                return Err(missing(
+                    "no network is chosen (--network NAME), or it is a development network",
+                ));
             }
         };
         match self.dir().map(|dir| Network::by_hash(&dir, hash)) {
@@ -87,7 +94,7 @@ impl Choice {
 
 /// The wallet's directory: as given, or in the user's data directory.
 pub(crate) fn wallet_dir(given: Option<PathBuf>) -> Result<PathBuf, Failure> {
-    given
-        .or_else(smt_client::journal::folder::default_folder)
-        .ok_or_else(|| Failure::text(Exit::Usage, "no_directory", "HOME is not set: use --wallet-dir"))
+    given.or_else(smt_client::journal::folder::default_folder).ok_or_else(|| {
+        Failure::text(Exit::Usage, "no_directory", "HOME is not set: use --wallet-dir")
+    })
 }

@@ -13,7 +13,8 @@ use std::path::PathBuf;
 
 /// Manage keys, send payments and fetch receipts.
 ///
-/// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 unfinished: repeat the same command to continue.
+/// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 unfinished: repeat the same
+/// command to continue.
 #[derive(Debug, Args)]
 pub struct WalletCommand {
     /// The wallet, the node and the form of the output.
@@ -30,7 +31,8 @@ pub struct Common {
     /// The wallet and the network.
     #[command(flatten)]
     pub choice: Choice,
-    /// URL of a node, http:// or https://. Without --network, use whichever network it belongs to [default: the network's endpoints]
+    /// URL of a node, http:// or https://. Without --network, use whichever network it belongs to
+    /// [default: the network's endpoints]
     #[arg(long, global = true, value_name = "URL", env = "SMT_RPC")]
     pub rpc: Option<String>,
     /// Print one line of JSON instead of text
@@ -55,11 +57,13 @@ pub enum Action {
     Balance(Balance),
     /// Ask the network's faucet for money, and wait until you can spend it
     Faucet(Faucet),
-    /// Send a payment; to a private address, from your private balance. After a crash or a timeout, repeat the same command: it continues the same payment
+    /// Send a payment; to a private address, from your private balance. After a crash or a timeout,
+    /// repeat the same command: it continues the same payment
     Send(Send),
     /// Move public money into your private balance. Everybody sees the payer and the amount
     Shield(private::Shield),
-    /// Pay a public address from your private balance. Everybody sees the payee, the amount and the memo
+    /// Pay a public address from your private balance. Everybody sees the payee, the amount and the
+    /// memo
     Unshield(private::Unshield),
     /// Your private address, balance and history, and the viewing key for them
     #[command(subcommand)]
@@ -69,19 +73,22 @@ pub enum Action {
     Pool(private::Pool),
     /// List an account's open payments: signed here, but their outcome was never shown
     Open(Open),
-    /// Send an account's open payments again, and show the outcome of each. Needs no key. Repeating it is safe
+    /// Send an account's open payments again, and show the outcome of each. Needs no key. Repeating
+    /// it is safe
     Finish(Finish),
     /// List an account's payments, newest first
     History(History),
     /// Fetch the receipt of a payment, of an object's reply or of an operation, and verify it
     Receipt(FetchReceipt),
-    /// Sign a payment offline, to submit it later. `wallet send` submits it before any later payment
+    /// Sign a payment offline, to submit it later. `wallet send` submits it before any later
+    /// payment
     Sign(Sign),
     /// Submit a signed payment. Needs no key. Repeating it is safe
     Submit(Submit),
     /// Fetch the network's genesis file and verify it
     Genesis(FetchGenesis),
-    /// Set aside all data about a network. Use it after the network was restarted from scratch with the same number
+    /// Set aside all data about a network. Use it after the network was restarted from scratch with
+    /// the same number
     Forget(Forget),
 }
 
@@ -94,7 +101,8 @@ pub struct New {
     /// Where the passphrase comes from.
     #[command(flatten)]
     pub passphrase: PassphraseSource,
-    /// Write the recovery phrase to this new file [default: show it, if standard error is a terminal]
+    /// Write the recovery phrase to this new file [default: show it, if standard error is a
+    /// terminal]
     #[arg(long, value_name = "FILE")]
     pub phrase_out: Option<PathBuf>,
     /// Create a key whose account is in this shard, such as 0 or 1.2
@@ -109,7 +117,8 @@ pub struct New {
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct Prefix {
-    /// Show addresses for this kind of network: development, test or value [default: that of the chosen network]
+    /// Show addresses for this kind of network: development, test or value [default: that of the
+    /// chosen network]
     #[arg(long, value_name = "KIND")]
     pub kind: Option<NetworkKind>,
 }
@@ -153,7 +162,8 @@ pub struct Import {
     /// Name of the key [default: the first free one of key-1, key-2, …]
     #[arg(long)]
     pub name: Option<KeyName>,
-    /// File with the key as 64 hex digits, or - for standard input. By default, the terminal asks for it
+    /// File with the key as 64 hex digits, or - for standard input. By default, the terminal asks
+    /// for it
     #[arg(long, value_name = "FILE")]
     pub key_file: Option<PathBuf>,
     /// Where the passphrase comes from.
@@ -201,7 +211,8 @@ pub struct Payer {
     /// Name of the signing key [default: the wallet's only key]
     #[arg(long, value_name = "NAME", conflicts_with = "key_file")]
     pub from: Option<KeyName>,
-    /// File with the signing key, unencrypted, for scripts: 64 hex digits, readable only by you. - for standard input
+    /// File with the signing key, unencrypted, for scripts: 64 hex digits, readable only by you. -
+    /// for standard input
     #[arg(long, value_name = "FILE")]
     pub key_file: Option<PathBuf>,
     /// Where the passphrase comes from.
@@ -216,7 +227,8 @@ pub struct What {
     /// The payee. The name of one of your keys stands for its public address
     #[arg(long, value_name = "NAME|ADDRESS")]
     pub to: String,
-    /// Amount in base units, or `all` for the whole balance less the fee. The network's fee is paid on top
+    /// Amount in base units, or `all` for the whole balance less the fee. The network's fee is paid
+    /// on top
     #[arg(long, value_name = "UNITS", value_parser = parse_sum)]
     pub amount: Sum,
     /// Note to the payee, at most 64 bytes
@@ -249,8 +261,8 @@ fn parse_sum(text: &str) -> Result<Sum, String> {
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct Until {
-    /// Wait until the payment reaches this stage. At an object, each stage after final includes the object's answer or refusal
-    /// [default: final; credited if the payee is an object]
+    /// Wait until the payment reaches this stage. At an object, each stage after final includes the
+    /// object's answer or refusal [default: final; credited if the payee is an object]
     #[arg(long, value_enum, value_name = "STAGE")]
     pub wait: Option<Wait>,
     /// Longest time to wait, in seconds [default: 30; for proven 300]
@@ -262,10 +274,12 @@ pub struct Until {
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct Once {
-    /// Your name for this payment, such as an order's number. All commands with the same key make one payment
+    /// Your name for this payment, such as an order's number. All commands with the same key make
+    /// one payment
     #[arg(long, value_name = "TEXT", conflicts_with = "again")]
     pub idempotency_key: Option<String>,
-    /// How far back to search for a public payment that another device has made with that key. 0 turns the search off
+    /// How far back to search for a public payment that another device has made with that key. 0
+    /// turns the search off
     #[arg(long, value_name = "SECONDS", default_value_t = smt_client::send::IDEMPOTENCY_PERIOD.as_secs(), requires = "idempotency_key")]
     pub idempotency_period: u64,
     /// Pay again, even if the outcome of an earlier equal payment is unknown
@@ -288,7 +302,8 @@ pub struct Send {
     /// Whether it continues an earlier payment.
     #[command(flatten)]
     pub once: Once,
-    /// Use this seq instead of the next one. It must be unused, and no equal payment may have an unknown outcome
+    /// Use this seq instead of the next one. It must be unused, and no equal payment may have an
+    /// unknown outcome
     #[arg(long, value_name = "N")]
     pub seq: Option<u64>,
     /// Fail if the node belongs to another network
@@ -341,7 +356,8 @@ pub struct FetchReceipt {
     /// The id of the payment or operation, 64 hex digits
     #[arg(value_parser = parse_digest)]
     pub id: Digest,
-    /// For an object's payment or an operation: fetch the receipt from the history of this payee, payer or object
+    /// For an object's payment or an operation: fetch the receipt from the history of this payee,
+    /// payer or object
     #[arg(long, value_name = "NAME|ADDRESS")]
     pub at: Option<String>,
     /// For a key's payment to an object: fetch the receipt of the object's answer or refusal
@@ -370,7 +386,8 @@ pub struct Sign {
     /// Sign again, even if the outcome of an earlier equal payment is unknown
     #[arg(long)]
     pub again: bool,
-    /// Write the signed payment to this file instead of standard output. An existing file is not overwritten
+    /// Write the signed payment to this file instead of standard output. An existing file is not
+    /// overwritten
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
 }
@@ -431,14 +448,15 @@ pub struct VerifyReceipt {
     /// File with the receipt in binary form, or - for standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// The network's genesis file [default: the wallet's copy, for --genesis-hash or the chosen network]
+    /// The network's genesis file [default: the wallet's copy, for --genesis-hash or the chosen
+    /// network]
     #[arg(long, value_name = "FILE")]
     pub genesis: Option<PathBuf>,
     /// Fail if the genesis has another hash
     #[arg(long, value_name = "HASH", env = "SMT_GENESIS_HASH", value_parser = parse_digest)]
     pub genesis_hash: Option<Digest>,
-    /// For a receipt from before a restart: the genesis files of the earlier networks, back to that of the receipt [default: the wallet's
-    /// copies]
+    /// For a receipt from before a restart: the genesis files of the earlier networks, back to that
+    /// of the receipt [default: the wallet's copies]
     #[arg(long, value_name = "FILE")]
     pub old_genesis: Vec<PathBuf>,
     /// For a receipt from the last moments before a restart: that restart's report, restart.json
@@ -480,8 +498,9 @@ impl From<Wait> for Progress {
 }
 
 pub(crate) fn parse_amount(text: &str) -> Result<Amount, String> {
-    Amount::parse(text)
-        .ok_or_else(|| "expected a whole number of base units below 2^64, without sign or leading zeros".into())
+    Amount::parse(text).ok_or_else(|| {
+        "expected a whole number of base units below 2^64, without sign or leading zeros".into()
+    })
 }
 
 pub(crate) fn parse_digest(text: &str) -> Result<Digest, String> {

@@ -16,7 +16,9 @@ pub use proofs::verify;
 
 use super::choice::Choice;
 use super::cli::private::CreatePool;
-use super::cli::{Action, Common, Payer, Prefix, ReceiptAction, ReceiptCommand, Send, WalletCommand};
+use super::cli::{
+    Action, Common, Payer, Prefix, ReceiptAction, ReceiptCommand, Send, WalletCommand,
+};
 use ciborium::Value as Cbor;
 use smt_api::error::ErrorKind;
 use smt_base::durable;
@@ -34,7 +36,8 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// Creates the network's pool. The caller supplies it, because the commands for objects build on those of the wallet.
+/// Creates the network's pool. The caller supplies it, because the commands for objects build on
+/// those of the wallet.
 pub type PoolCreator = fn(&Choice, &Node, &NetworkPool, Option<&CreatePool>) -> Result<(), Failure>;
 
 /// The wallet's directory and its endpoints.
@@ -50,14 +53,21 @@ impl Context {
     fn network(&self, wanted: Option<Digest>) -> Result<Network, Failure> {
         let network = contact(&self.dir, &self.remote, wanted)?;
         match wanted.filter(|wanted| *wanted != network.hash()) {
-            Some(wanted) => Err(NetworkError::Hash { found: network.hash(), wanted: wanted.to_string() }.into()),
+            Some(wanted) => {
+                Err(NetworkError::Hash { found: network.hash(), wanted: wanted.to_string() }.into())
+            }
             None => Ok(network),
         }
     }
 }
 
-/// The endpoint's network, which must be the named one, or else have the hash `wanted`. Prints a notice if it is new to the wallet.
-pub(crate) fn contact(wallet_dir: &Path, remote: &Remote, wanted: Option<Digest>) -> Result<Network, Failure> {
+/// The endpoint's network, which must be the named one, or else have the hash `wanted`. Prints a
+/// notice if it is new to the wallet.
+pub(crate) fn contact(
+    wallet_dir: &Path,
+    remote: &Remote,
+    wanted: Option<Digest>,
+) -> Result<Network, Failure> {
     let network = remote.network(wallet_dir, remote.genesis_hash().or(wanted))?;
     network.news().into_iter().for_each(say);
     Ok(network)
@@ -78,7 +88,9 @@ pub fn run(command: WalletCommand, create_pool: PoolCreator) -> Result<Report, F
         Action::List(flags) => keys::list(&context, &flags),
         Action::Balance(flags) => queries::balance(&context, &flags),
         Action::Faucet(flags) => faucet::faucet(&context, &flags),
-        Action::Send(flags) if PrivateAddress::has_prefix(&flags.what.to) => private::send(&context, &flags),
+        Action::Send(flags) if PrivateAddress::has_prefix(&flags.what.to) => {
+            private::send(&context, &flags)
+        }
         Action::Send(flags) => payments::send(&context, &flags),
         Action::Shield(flags) => private::shield(&context, &flags),
         Action::Unshield(flags) => private::unshield(&context, &flags),
@@ -115,14 +127,18 @@ impl ReceiptCommand {
     }
 }
 
-/// The prefix that was asked for, or that of the chosen network. Keys are of use without any node, so one that is down is no error.
+/// The prefix that was asked for, or that of the chosen network. Keys are of use without any node,
+/// so one that is down is no error.
 fn hrp(context: &Context, prefix: &Prefix) -> Result<Hrp, Failure> {
     Ok(match (prefix.kind, context.remote.genesis_hash()) {
         (Some(kind), _) => kind.hrp(),
         (None, Some(hash)) => Network::by_hash(&context.dir, hash)?.hrp(),
-        (None, None) => {
-            context.remote.node_info().ok().and_then(|info| Hrp::parse(&info.address_prefix)).unwrap_or(Hrp::Dev)
-        }
+        (None, None) => context
+            .remote
+            .node_info()
+            .ok()
+            .and_then(|info| Hrp::parse(&info.address_prefix))
+            .unwrap_or(Hrp::Dev),
     })
 }
 
@@ -152,7 +168,8 @@ fn signing_seed(
         Some(path) => read_seed(path)?,
         None => {
             let keystore = Keystore::open(wallet_dir)?;
-            let name = from.map_or_else(|| only_key(wallet_dir), |name| Ok(keystore.find(name)?))?.name;
+            let name =
+                from.map_or_else(|| only_key(wallet_dir), |name| Ok(keystore.find(name)?))?.name;
             keystore.unlock(&name, &passphrase.ask(name.as_str())?)?
         }
     })
@@ -165,7 +182,8 @@ pub(crate) fn only_key(wallet_dir: &Path) -> Result<KeyEntry, Failure> {
         [] => "the wallet has no key; create one with: smt-node wallet new".to_owned(),
         keys => {
             format!(
-                "the wallet has {} keys, so name one, for example with --from (see --help); `smt-node wallet list` shows them",
+                "the wallet has {} keys, so name one, for example with --from (see --help); \
+                 `smt-node wallet list` shows them",
                 keys.len()
             )
         }
@@ -181,11 +199,16 @@ pub(crate) fn balance_of(remote: &Remote, address: &str) -> Result<u64, Failure>
     }
 }
 
-fn account_or_only_key(wallet_dir: &Path, hrp: Hrp, text: Option<&str>) -> Result<Address, Failure> {
+fn account_or_only_key(
+    wallet_dir: &Path,
+    hrp: Hrp,
+    text: Option<&str>,
+) -> Result<Address, Failure> {
     text.map_or_else(|| Ok(only_key(wallet_dir)?.address), |text| account_of(wallet_dir, hrp, text))
 }
 
-/// The account of a key name or an address. An address always means itself, even if a key is named like it.
+/// The account of a key name or an address. An address always means itself, even if a key is named
+/// like it.
 pub(crate) fn account_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Address, Failure> {
     if let Ok(name) = text.parse::<KeyName>()
         && Address::parse(text).is_err()
@@ -195,17 +218,22 @@ pub(crate) fn account_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Addr
             return Ok(keystore.find(&name)?.address);
         }
         if !text.contains('1') {
-            return Err(keystore.find(&name).err().map_or_else(|| bad_address("no such key"), Failure::from));
+            return Err(keystore
+                .find(&name)
+                .err()
+                .map_or_else(|| bad_address("no such key"), Failure::from));
         }
     }
     parse_address(hrp, text)
 }
 
-/// The account that `--to` names. `smt-node object` accepts the name `registry`, so users try it here to buy storage or gas.
+/// The account that `--to` names. `smt-node object` accepts the name `registry`, so users try it
+/// here to buy storage or gas.
 fn payee_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Address, Failure> {
     match account_of(wallet_dir, hrp, text) {
         Err(failure) if text == "registry" && failure.kind == "unknown_key" => Err(bad_address(
-            "the wallet cannot pay `registry` by name; to buy storage or gas, run: smt-node object fund [ADDRESS] --units N or --gas MONEY",
+            "the wallet cannot pay `registry` by name; to buy storage or gas, run: smt-node \
+             object fund [ADDRESS] --units N or --gas MONEY",
         )),
         found => found,
     }
@@ -217,7 +245,9 @@ fn bad_address(message: impl Into<String>) -> Failure {
 
 fn parse_address(wanted: Hrp, text: &str) -> Result<Address, Failure> {
     if PrivateAddress::has_prefix(text) {
-        return Err(bad_address("this command needs a public address; only `wallet send` takes a private one"));
+        return Err(bad_address(
+            "this command needs a public address; only `wallet send` takes a private one",
+        ));
     }
     let (found, address) = Address::parse(text).map_err(|error| bad_address(error.to_string()))?;
     check_prefix(found, wanted, &format!("address {text}")).map(|()| address)
@@ -229,8 +259,8 @@ fn check_prefix(found: Hrp, wanted: Hrp, what: &str) -> Result<(), Failure> {
             Exit::Failed,
             ErrorKind::WrongPrefix.word(),
             format!(
-                "{what} belongs to another network: its prefix is {} instead of {}. --network chooses the network, \
-                 and `wallet list` shows your own keys with its prefix",
+                "{what} belongs to another network: its prefix is {} instead of {}. --network \
+                 chooses the network, and `wallet list` shows your own keys with its prefix",
                 found.as_str(),
                 wanted.as_str()
             ),
@@ -239,7 +269,8 @@ fn check_prefix(found: Hrp, wanted: Hrp, what: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-/// A memo after two spaces: as a call, as quoted text, or as hex if it has control characters. Empty for an empty memo.
+/// A memo after two spaces: as a call, as quoted text, or as hex if it has control characters.
+/// Empty for an empty memo.
 fn memo_text(memo: &[u8]) -> String {
     if let Some((method, arguments)) = read_call(memo) {
         return call_text(&format!("method {method}"), arguments);
@@ -263,16 +294,22 @@ fn cbor_text(bytes: &[u8]) -> String {
     fn show(value: &Cbor) -> String {
         match value {
             Cbor::Bytes(bytes) => format!("0x{}", hex::encode(bytes)),
-            Cbor::Array(items) => format!("[{}]", items.iter().map(show).collect::<Vec<_>>().join(", ")),
+            Cbor::Array(items) => {
+                format!("[{}]", items.iter().map(show).collect::<Vec<_>>().join(", "))
+            }
             other => serde_json::to_string(other).unwrap_or_else(|_| format!("{other:?}")),
         }
     }
-    ciborium::from_reader(bytes).map_or_else(|_| format!("0x{}", hex::encode(bytes)), |value| show(&value))
+    ciborium::from_reader(bytes)
+        .map_or_else(|_| format!("0x{}", hex::encode(bytes)), |value| show(&value))
 }
 
 fn read_input(path: &Path, max: usize) -> Result<Vec<u8>, Failure> {
-    let read =
-        if path == Path::new("-") { durable::read_from(io::stdin().lock(), max) } else { durable::read(path, max) };
+    let read = if path == Path::new("-") {
+        durable::read_from(io::stdin().lock(), max)
+    } else {
+        durable::read(path, max)
+    };
     read.map_err(|error| Failure::file(path, &error))
 }
 
@@ -282,7 +319,9 @@ fn write_out(path: Option<&Path>, bytes: &[u8], mut report: Report) -> Result<Re
         None => Ok(report),
         Some(path) if path == Path::new("-") => {
             let mut out = io::stdout().lock();
-            out.write_all(bytes).and_then(|()| out.flush()).map_err(|error| Failure::file(path, &error))?;
+            out.write_all(bytes)
+                .and_then(|()| out.flush())
+                .map_err(|error| Failure::file(path, &error))?;
             Ok(Report { human: String::new(), ..report })
         }
         Some(path) => {

@@ -9,7 +9,8 @@ use smt_zk::ceremony::{Contribution, Origin, Phase1, Zkey};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Verify a ceremony: each contribution, and that the key belongs to the circuit and the first phase.
+/// Verify a ceremony: each contribution, and that the key belongs to the circuit and the first
+/// phase.
 ///
 /// Ceremonies are held with snarkjs. This check is independent of it.
 #[derive(Debug, Args)]
@@ -27,8 +28,9 @@ pub(super) struct VerifySetup {
 
 fn circuit(file: &Path) -> Result<R1cs, Failure> {
     let bytes = fs::read(file).map_err(|error| Failure::file(file, &error))?;
-    R1cs::read(&bytes)
-        .map_err(|error| Failure::text(Exit::Failed, "bad_circuit", format!("{}: {error}", file.display())))
+    R1cs::read(&bytes).map_err(|error| {
+        Failure::text(Exit::Failed, "bad_circuit", format!("{}: {error}", file.display()))
+    })
 }
 
 pub(super) fn read(file: &Path) -> Result<Zkey, Failure> {
@@ -53,11 +55,16 @@ impl VerifySetup {
             "checking {}; to verify who contributed to it, use snarkjs powersoftau verify",
             self.ptau.display()
         ));
-        let phase1 = Phase1::read(open(&self.ptau)?, Phase1::power_for(&circuit), &mut progress("first phase"));
+        let phase1 = Phase1::read(
+            open(&self.ptau)?,
+            Phase1::power_for(&circuit),
+            &mut progress("first phase"),
+        );
         let phase1 = phase1.map_err(refused(&self.ptau))?;
         key.verify(&circuit, &phase1, &mut progress("key")).map_err(refused(&self.file))?;
         let all: Vec<Value> = key.contributions().iter().map(about).collect();
-        let mut human = "verified: the key belongs to this circuit, and all contributions are valid".to_owned();
+        let mut human =
+            "verified: the key belongs to this circuit, and all contributions are valid".to_owned();
         for (number, contribution) in (1..).zip(key.contributions()) {
             let who = match &contribution.origin {
                 Origin::Secret => format!("{:?}", contribution.name),
@@ -67,9 +74,17 @@ impl VerifySetup {
             };
             human.push_str(&format!("\n{number}  {who}\n   {}", hex::encode(contribution.hash())));
         }
-        if !matches!(key.contributions().last(), Some(Contribution { origin: Origin::Beacon { .. }, .. })) {
-            human.push_str("\nno beacon ends the ceremony: the last contributor could choose among keys");
+        if !matches!(
+            key.contributions().last(),
+            Some(Contribution { origin: Origin::Beacon { .. }, .. })
+        ) {
+            human.push_str(
+                "\nno beacon ends the ceremony: the last contributor could choose among keys",
+            );
         }
-        Ok(Report::new(human, json!({ "circuit": hex::encode(key.circuit()), "contributions": all })))
+        Ok(Report::new(
+            human,
+            json!({ "circuit": hex::encode(key.circuit()), "contributions": all }),
+        ))
     }
 }

@@ -1,4 +1,5 @@
-//! `smt-node zk circuit`, `zk import` and `zk export`: between snarkjs files and the directory that provers read.
+//! `smt-node zk circuit`, `zk import` and `zk export`: between snarkjs files and the directory that
+//! provers read.
 
 use super::ceremony::read;
 use super::files::{self, create, is_free, prepare_folder, progress};
@@ -18,8 +19,8 @@ struct Circuit {
     /// Directory of proving keys. Compiled circuits in it are used instead of the installed ones
     #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
     circuits: Option<PathBuf>,
-    /// Name of the circuit: step-3-3-2 for triads, step-2-4-3 for committees of four, step-2-9-7 for those of nine, join, or
-    /// transfer-16 for a shielded pool
+    /// Name of the circuit: step-3-3-2 for triads, step-2-4-3 for committees of four, step-2-9-7
+    /// for those of nine, join, or transfer-16 for a shielded pool
     #[arg(long, value_name = "NAME")]
     name: String,
 }
@@ -46,7 +47,8 @@ pub(super) struct Import {
     circuit: Circuit,
 }
 
-/// Export the development key as a .zkey file, to prove with snarkjs. It has no record of contributions.
+/// Export the development key as a .zkey file, to prove with snarkjs. It has no record of
+/// contributions.
 #[derive(Debug, Args)]
 pub(super) struct Export {
     /// File to write
@@ -85,7 +87,8 @@ impl WriteCircuit {
     pub(super) fn run(&self) -> Result<Report, Failure> {
         let Circuit { circuits, name } = &self.circuit;
         create(&self.file, |out| {
-            let bytes = artefacts::r1cs_file(&compiled(circuits.as_deref(), name)?, name).map_err(no_circuit)?;
+            let bytes = artefacts::r1cs_file(&compiled(circuits.as_deref(), name)?, name)
+                .map_err(no_circuit)?;
             out.write_all(&bytes).map_err(|error| Failure::file(&self.file, &error))
         })?;
         let file = self.file.display().to_string();
@@ -97,7 +100,11 @@ impl Import {
     pub(super) fn run(&self) -> Result<Report, Failure> {
         // A cache is no place for a key that the network depends on.
         let Circuit { circuits: Some(circuits), name } = &self.circuit else {
-            return Err(Failure::text(Exit::Usage, "circuits", "name a directory for the keys with --circuits"));
+            return Err(Failure::text(
+                Exit::Usage,
+                "circuits",
+                "name a directory for the keys with --circuits",
+            ));
         };
         let rows = artefacts::r1cs(&compiled(Some(circuits), name)?, name).map_err(no_circuit)?;
         prepare_folder(circuits)?;
@@ -114,13 +121,15 @@ impl Import {
         let file = artefacts::keep(circuits, name, &key, &hash).map_err(no_circuit)?;
         if name.starts_with("transfer-") {
             let file = file.with_extension("key").display().to_string();
-            let human = format!("wrote the proving key; next: smt-node wallet pool create {file}");
+            let human = format!(
+                "wrote the proving key; next: smt-node wallet pool create {file}"
+            );
             return Ok(Report::new(human, json!({ "proving_key": file })));
         }
         let (field, trust) = (description_field(name), Trust::Ceremony);
         let human = format!(
-            "wrote the verifying key {}; name it as {field} in the description of the network\nwrote the proving key to {}\n\
-             Readers of proofs will be told: {trust}",
+            "wrote the verifying key {}; name it as {field} in the description of the \
+             network\nwrote the proving key to {}\nReaders of proofs will be told: {trust}",
             file.display(),
             circuits.display()
         );
@@ -135,15 +144,21 @@ impl Export {
     pub(super) fn run(&self) -> Result<Report, Failure> {
         is_free(&self.file)?;
         let Circuit { circuits, name } = &self.circuit;
-        let rows = artefacts::r1cs(&compiled(circuits.as_deref(), name)?, name).map_err(no_circuit)?;
+        let rows =
+            artefacts::r1cs(&compiled(circuits.as_deref(), name)?, name).map_err(no_circuit)?;
         let (keys, mut report) = (key_folder(circuits.as_deref()), progress("development key"));
         let key = artefacts::development_key(&keys, name, &rows, &mut |progress| match progress {
             Progress::MakingKey(done) => report(done),
             Progress::Reading | Progress::KeyNotKept(_) => {}
         });
         let key = key.map_err(no_circuit)?;
-        create(&self.file, |out| ceremony::export(&key, &rows, out).map_err(files::refused(&self.file)))?;
-        let human = format!("to prove with it: snarkjs groth16 prove {} WITNESS PROOF PUBLIC", self.file.display());
+        create(&self.file, |out| {
+            ceremony::export(&key, &rows, out).map_err(files::refused(&self.file))
+        })?;
+        let human = format!(
+            "to prove with it: snarkjs groth16 prove {} WITNESS PROOF PUBLIC",
+            self.file.display()
+        );
         Ok(Report::new(human, json!({ "file": self.file.display().to_string() })))
     }
 }

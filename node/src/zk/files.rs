@@ -27,7 +27,9 @@ pub(super) fn progress(what: &'static str) -> impl FnMut(f64) {
 pub(super) fn refused(file: &Path) -> impl Fn(CeremonyError) -> Failure + '_ {
     move |error| match error {
         CeremonyError::Io(error) => Failure::file(file, &error),
-        error => Failure::text(Exit::Failed, "setup_refused", format!("{}: {error}", file.display())),
+        error => {
+            Failure::text(Exit::Failed, "setup_refused", format!("{}: {error}", file.display()))
+        }
     }
 }
 
@@ -47,7 +49,8 @@ pub(super) fn is_free(file: &Path) -> Result<(), Failure> {
     }
 }
 
-/// Creates a directory and checks that it is writable, before minutes are spent on what goes into it.
+/// Creates a directory and checks that it is writable, before minutes are spent on what goes into
+/// it.
 pub(super) fn prepare_folder(folder: &Path) -> Result<(), Failure> {
     let trial = fs::create_dir_all(folder).and_then(|()| tempfile::tempfile_in(folder));
     trial.map(drop).map_err(|error| Failure::file(folder, &error))
@@ -65,7 +68,10 @@ pub(super) fn create<T>(
     let failed = |error: io::Error| Failure::file(file, &error);
     let mut out = BufWriter::new(File::create(part).map_err(failed)?);
     let written = write(&mut out).and_then(|result| {
-        out.flush().and_then(|()| out.get_ref().sync_all()).and_then(|()| fs::rename(part, file)).map_err(failed)?;
+        out.flush()
+            .and_then(|()| out.get_ref().sync_all())
+            .and_then(|()| fs::rename(part, file))
+            .map_err(failed)?;
         Ok(result)
     });
     // Incomplete, and perhaps large.

@@ -13,19 +13,23 @@ use std::path::PathBuf;
 
 /// Make the key for the proofs of a test network, without a ceremony.
 ///
-/// The key's secrets are random. They are never written anywhere, and are gone when the command ends. Nobody else can check that, so
-/// readers of the network's proofs trust you, and `smt-node light verify` tells them so. Networks of value refuse such a key.
+/// The key's secrets are random. They are never written anywhere, and are gone when the command
+/// ends. Nobody else can check that, so readers of the network's proofs trust you, and
+/// `smt-node light verify` tells them so. Networks of value refuse such a key.
 #[derive(Debug, Args)]
 pub(super) struct Setup {
-    /// Replicas per shard: 3, 4 or 9. It must be the number in the network's description, which is 4 by default
-    // No default here, because a key for another number would be noticed only by provers, after genesis.
+    /// Replicas per shard: 3, 4 or 9. It must be the number in the network's description, which is
+    /// 4 by default
+    // No default here, because a key for another number would be noticed only by provers, after
+    // genesis.
     #[arg(long, value_name = "N", required_unless_present = "join")]
     replicas: Option<u8>,
-    /// Make the key of the circuit Join instead of Step. A network needs both if it has more than 27 shards, or more than 9 with four or
-    /// nine replicas each
+    /// Make the key of the circuit Join instead of Step. A network needs both if it has more than
+    /// 27 shards, or more than 9 with four or nine replicas each
     #[arg(long, conflicts_with = "replicas")]
     join: bool,
-    /// Directory for the proving key. Compiled circuits in it are used instead of the installed ones
+    /// Directory for the proving key. Compiled circuits in it are used instead of the installed
+    /// ones
     #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
     circuits: PathBuf,
     /// File for the verifying key, which the network's description names
@@ -54,10 +58,10 @@ impl Setup {
         let (out, proving, trust) = (self.out.display(), proving.display(), Trust::Coordinator);
         let field = description_field(name);
         let human = format!(
-            "verifying key  {out}: name it as {field} in the description of a test network\n\
-             proving key    {proving}: copy it into the --circuits of each prover, and keep it, because it cannot be made again\n\
-             Both files are public. The secrets behind them were not stored.\n\
-             Readers of proofs will be told: {trust}"
+            "verifying key  {out}: name it as {field} in the description of a test \
+             network\nproving key    {proving}: copy it into the --circuits of each prover, and \
+             keep it, because it cannot be made again\nBoth files are public. The secrets behind \
+             them were not stored.\nReaders of proofs will be told: {trust}"
         );
         let json = json!({
             "verifying_key": out.to_string(), "proving_key": proving.to_string(), "circuit": name, "vk_hash": hash.to_decimal(),
@@ -71,7 +75,9 @@ impl Setup {
         // Exactly one of --replicas and --join is given.
         let Some(replicas) = self.replicas else { return Ok(JOIN.name) };
         step_circuit(replicas.into()).map(|circuit| circuit.name).ok_or_else(|| {
-            let text = format!("there is no circuit for shards of {replicas} replicas, only for 3, 4 or 9");
+            let text = format!(
+                "there is no circuit for shards of {replicas} replicas, only for 3, 4 or 9"
+            );
             Failure::text(Exit::Usage, "circuits", text)
         })
     }

@@ -78,7 +78,8 @@ impl KeyRange {
     }
 }
 
-/// The smallest key above every key that starts with `prefix`; `None` if there is none (empty, or 255 throughout).
+/// The smallest key above every key that starts with `prefix`; `None` if there is none (empty, or
+/// 255 throughout).
 fn successor(prefix: &[u8]) -> Option<Vec<u8>> {
     let mut bytes = prefix.to_vec();
     while let Some(last) = bytes.pop() {

@@ -12,11 +12,12 @@ use smt_consensus::Write;
 use crate::wal::{BATCH_HEAD, MARK_PREFIX, Mark};
 use crate::{Column, StoreError};
 
-/// Largest write set, in bytes of keys and values. RocksDB accepts up to 4 GiB. The largest cut is smaller: the core
-/// holds at most 262,144 payments of some 700 bytes outside of cuts.
+/// Largest write set, in bytes of keys and values. RocksDB accepts up to 4 GiB. The largest cut is
+/// smaller: the core holds at most 262,144 payments of some 700 bytes outside of cuts.
 pub const MAX_WRITE_SET_BYTES: usize = 1024 * 1024 * 1024;
 
-/// Bytes after which [`Store::commit_in_parts`](crate::Store::commit_in_parts) begins another set. Other commits wait for one set.
+/// Bytes after which [`Store::commit_in_parts`](crate::Store::commit_in_parts) begins another set.
+/// Other commits wait for one set.
 pub(super) const PART_BYTES: usize = 2 << 20;
 
 /// When a commit returns.
@@ -31,8 +32,8 @@ pub enum Durability {
 /// Writes and deletions that become visible and durable together, applied in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WriteSet {
-    /// As in a write batch of RocksDB (`db/write_batch.cc`): 1, key, value for a put; 0, key for a deletion. Keys and values have their
-    /// length before them, seven bits a byte.
+    /// As in a write batch of RocksDB (`db/write_batch.cc`): 1, key, value for a put; 0, key for a
+    /// deletion. Keys and values have their length before them, seven bits a byte.
     records: Vec<u8>,
     count: usize,
     bytes: usize,
@@ -40,7 +41,9 @@ pub struct WriteSet {
 
 impl From<&[Write]> for WriteSet {
     fn from(writes: &[Write]) -> WriteSet {
-        WriteSet::of(writes.iter().map(|write| (write.column, write.key.as_slice(), write.value.as_deref())))
+        WriteSet::of(
+            writes.iter().map(|write| (write.column, write.key.as_slice(), write.value.as_deref())),
+        )
     }
 }
 
@@ -51,8 +54,11 @@ impl WriteSet {
         Self::default()
     }
 
-    /// These puts and deletions. Their memory is taken at once: a growing set of a megabyte would be copied again and again.
-    pub(super) fn of<'a>(writes: impl Iterator<Item = (Column, &'a [u8], Option<&'a [u8]>)> + Clone) -> WriteSet {
+    /// These puts and deletions. Their memory is taken at once: a growing set of a megabyte would
+    /// be copied again and again.
+    pub(super) fn of<'a>(
+        writes: impl Iterator<Item = (Column, &'a [u8], Option<&'a [u8]>)> + Clone,
+    ) -> WriteSet {
         // Kind, column and two lengths take 8 bytes, or a few more for values of megabytes.
         let bytes = |(_, key, value): (_, &[u8], Option<&[u8]>)| {
             key.len().saturating_add(value.map_or(0, <[u8]>::len)).saturating_add(8)
@@ -121,7 +127,8 @@ impl WriteSet {
 
     /// The set as a write batch. Its mark comes first, where the check of the log expects it.
     fn batch(mut self, mark: &Mark) -> WriteBatch {
-        // Each record has a byte of key, so `MAX_WRITE_SET_BYTES` bounds the count too. RocksDB fills in the sequence number.
+        // Each record has a byte of key, so `MAX_WRITE_SET_BYTES` bounds the count too. RocksDB
+        // fills in the sequence number.
         let count = u32::try_from(self.count).unwrap_or(u32::MAX).to_le_bytes();
         self.records.splice(..0, [&[0; 8][..], &count, &MARK_PREFIX, &mark.encode()].concat());
         WriteBatch::from_data(&self.records)
@@ -162,7 +169,10 @@ impl Writer {
     /// `floor`: sequence number up to which everything was durable when the store was opened.
     pub(super) fn new(store_mark: [u8; 16], floor: u64) -> Self {
         Self {
-            state: Mutex::new(State { mark: Mark { store: store_mark, floor, synced: floor }, failure: None }),
+            state: Mutex::new(State {
+                mark: Mark { store: store_mark, floor, synced: floor },
+                failure: None,
+            }),
             failed: AtomicBool::new(false),
             synced_commits: AtomicU64::new(0),
             buffered_commits: AtomicU64::new(0),
@@ -171,13 +181,20 @@ impl Writer {
         }
     }
 
-    pub(super) fn commit(&self, db: &DB, dir: &Path, set: WriteSet, durability: Durability) -> Result<(), StoreError> {
+    pub(super) fn commit(
+        &self,
+        db: &DB,
+        dir: &Path,
+        set: WriteSet,
+        durability: Durability,
+    ) -> Result<(), StoreError> {
         if set.bytes > MAX_WRITE_SET_BYTES {
             return Err(StoreError::TooLarge { got: set.bytes, max: MAX_WRITE_SET_BYTES });
         }
-        // One commit at a time, although RocksDB can group concurrent ones: the mark needs the order of the log, and no
-        // commit may succeed after a failed one. The caller combines writes that should share a sync. The state is
-        // valid even after a panic, because it changes only after RocksDB has answered.
+        // One commit at a time, although RocksDB can group concurrent ones: the mark needs the
+        // order of the log, and no commit may succeed after a failed one. The caller combines
+        // writes that should share a sync. The state is valid even after a panic, because it
+        // changes only after RocksDB has answered.
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(cause) = &state.failure {
             return Err(StoreError::Failed { dir: dir.to_path_buf(), cause: cause.clone() });

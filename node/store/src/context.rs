@@ -4,7 +4,8 @@ use std::sync::Once;
 use std::thread::JoinHandle;
 
 use rocksdb::{
-    BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env, LogLevel, Options, WriteBufferManager,
+    BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env, LogLevel, Options,
+    WriteBufferManager,
 };
 
 const MIB: usize = 1024 * 1024;
@@ -12,21 +13,26 @@ const MIB: usize = 1024 * 1024;
 /// Largest write buffer of one store, in bytes: a quarter of the budget, and not above this.
 const WRITE_BUFFER_BYTES_MAX: usize = 32 * MIB;
 
-/// Bytes per data block. Tables with small blocks have large indexes, which displace data in the cache.
+/// Bytes per data block. Tables with small blocks have large indexes, which displace data in the
+/// cache.
 const BLOCK_BYTES: usize = 16 * 1024;
 
-/// Minimum length of values, mostly batches, that are written to separate files. Compaction then only moves a pointer.
-/// Replaced and deleted values stay on disk until their whole file is unused, or a [`Reclaimer`](crate::Reclaimer) has the others moved.
+/// Minimum length of values, mostly batches, that are written to separate files. Compaction then
+/// only moves a pointer. Replaced and deleted values stay on disk until their whole file is unused,
+/// or a [`Reclaimer`](crate::Reclaimer) has the others moved.
 const BLOB_BYTES_MIN: u64 = 4 * 1024;
 
-/// Log size, in write buffers, that causes a flush of the oldest data, so that a restart replays a bounded log.
+/// Log size, in write buffers, that causes a flush of the oldest data, so that a restart replays a
+/// bounded log.
 const LOG_BUFFERS: u64 = 4;
 
-/// Number of flushed tables to merge into level 1 at once. Most keys are random, so each merge rewrites that level:
-/// fewer, larger merges cost less. In return, a lookup of a missing key checks this many filters.
+/// Number of flushed tables to merge into level 1 at once. Most keys are random, so each merge
+/// rewrites that level: fewer, larger merges cost less. In return, a lookup of a missing key checks
+/// this many filters.
 const FLUSHED_TABLES: i32 = 10;
 
-/// Read-ahead per merged table. RocksDB's default of 2 MiB for a dozen tables would fragment the process's memory.
+/// Read-ahead per merged table. RocksDB's default of 2 MiB for a dozen tables would fragment the
+/// process's memory.
 const READ_AHEAD_BYTES: usize = 256 * 1024;
 
 /// Size of level 1 in write buffers; each further level is ten times as large.
@@ -34,8 +40,9 @@ const LEVEL_BUFFERS: u64 = 8;
 
 static BACKGROUND: Once = Once::new();
 
-/// Starts RocksDB's threads for flushes and compactions with a lower priority, so that payments go first. RocksDB's own setting is the lowest
-/// priority: on a busy machine, writes would stall. If this fails, RocksDB starts the threads itself.
+/// Starts RocksDB's threads for flushes and compactions with a lower priority, so that payments go
+/// first. RocksDB's own setting is the lowest priority: on a busy machine, writes would stall. If
+/// this fails, RocksDB starts the threads itself.
 fn start_background_threads() {
     let start = || {
         smt_base::process::lower_priority();
@@ -47,8 +54,8 @@ fn start_background_threads() {
     drop(std::thread::Builder::new().spawn(start).map(JoinHandle::join));
 }
 
-/// The block cache and the write-buffer budget of all stores of a process. Write buffers count as part of the cache, so
-/// `cache_bytes` limits both. RocksDB also shares its background threads.
+/// The block cache and the write-buffer budget of all stores of a process. Write buffers count as
+/// part of the cache, so `cache_bytes` limits both. RocksDB also shares its background threads.
 #[derive(Clone)]
 pub struct StoreContext {
     cache: Cache,
@@ -57,14 +64,17 @@ pub struct StoreContext {
 }
 
 impl StoreContext {
-    /// `cache_bytes`: read cache and write buffers together. `write_buffer_bytes`: the part that unflushed writes of
-    /// all stores may use. Above it, the writing store flushes first.
+    /// `cache_bytes`: read cache and write buffers together. `write_buffer_bytes`: the part that
+    /// unflushed writes of all stores may use. Above it, the writing store flushes first.
     #[must_use]
     pub fn new(cache_bytes: usize, write_buffer_bytes: usize) -> Self {
         BACKGROUND.call_once(start_background_threads);
         let cache = Cache::new_lru_cache(cache_bytes);
-        let write_buffers =
-            WriteBufferManager::new_write_buffer_manager_with_cache(write_buffer_bytes, false, cache.clone());
+        let write_buffers = WriteBufferManager::new_write_buffer_manager_with_cache(
+            write_buffer_bytes,
+            false,
+            cache.clone(),
+        );
         Self { cache, write_buffers, write_buffer_bytes }
     }
 
@@ -78,22 +88,24 @@ impl StoreContext {
         let mut table = BlockBasedOptions::default();
         table.set_block_cache(&self.cache);
         table.set_block_size(BLOCK_BYTES);
-        // Keep index and filter blocks in the shared cache: memory stays bounded for any number of tables.
+        // Keep index and filter blocks in the shared cache: memory stays bounded for any number of
+        // tables.
         table.set_cache_index_and_filter_blocks(true);
         table.set_cache_index_and_filter_blocks_with_high_priority(true);
         table.set_pin_l0_filter_and_index_blocks_in_cache(true);
         table.set_bloom_filter(10.0, false);
         table.set_optimize_filters_for_memory(true);
 
-        let mut options =
-            Options::default().get_options_from_string(TEXT_OPTIONS).expect("RocksDB knows these options");
+        let mut options = Options::default()
+            .get_options_from_string(TEXT_OPTIONS)
+            .expect("RocksDB knows these options");
         options.set_block_based_table_factory(&table);
         options.set_write_buffer_manager(&self.write_buffers);
         options.create_if_missing(create);
         options.set_error_if_exists(create);
 
-        // Safety: see the module's head for the recovery mode. The manifest lists closed logs, so a missing or short
-        // one is noticed.
+        // Safety: see the module's head for the recovery mode. The manifest lists closed logs, so a
+        // missing or short one is noticed.
         options.set_paranoid_checks(true);
         options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
         options.set_track_and_verify_wals_in_manifest(true);
@@ -113,13 +125,16 @@ impl StoreContext {
         options.set_max_open_files(32);
         options.set_table_cache_num_shard_bits(1);
         options.set_max_background_jobs(2);
-        // A table goes to the disk while it is written. One large sync at its end would hold up those of the log.
+        // A table goes to the disk while it is written. One large sync at its end would hold up
+        // those of the log.
         options.set_bytes_per_sync(MIB as u64);
         options.set_skip_stats_update_on_db_open(true);
-        // New data is mostly hashes, keys and signatures, and is soon rewritten: compress only settled data.
+        // New data is mostly hashes, keys and signatures, and is soon rewritten: compress only
+        // settled data.
         let none = DBCompressionType::None;
         let settled = DBCompressionType::Lz4;
-        options.set_compression_per_level(&[none, none, settled, settled, settled, settled, settled]);
+        options
+            .set_compression_per_level(&[none, none, settled, settled, settled, settled, settled]);
 
         options.set_enable_blob_files(true);
         options.set_min_blob_size(BLOB_BYTES_MIN);
@@ -139,17 +154,21 @@ impl StoreContext {
 
 /// Options that RocksDB's C interface takes only as text.
 ///
-/// The write buffer looks for the place of a key from that of the last key of its column, not from the top. Sorted rows then cost less.
+/// The write buffer looks for the place of a key from that of the last key of its column, not from
+/// the top. Sorted rows then cost less.
 const TEXT_OPTIONS: &str = "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.1";
 
 /// Options that RocksDB's C interface can only set in an open database.
 ///
-/// Compaction replaces tables all the time. By default, index and filter blocks of deleted tables stay in the cache
-/// until their space is needed, some 20 bytes per payment. With this value they are removed together with their table.
+/// Compaction replaces tables all the time. By default, index and filter blocks of deleted tables
+/// stay in the cache until their space is needed, some 20 bytes per payment. With this value they
+/// are removed together with their table.
 pub(super) const OPEN_OPTIONS: [(&str, &str); 1] = [("uncache_aggressiveness", "10000")];
 
 impl std::fmt::Debug for StoreContext {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("StoreContext").field("write_buffer_bytes", &self.write_buffer_bytes).finish_non_exhaustive()
+        f.debug_struct("StoreContext")
+            .field("write_buffer_bytes", &self.write_buffer_bytes)
+            .finish_non_exhaustive()
     }
 }

@@ -1,5 +1,6 @@
-//! Copies a store to `store.copy/` and exchanges the two, so that a change of the whole store can be tried first. Also
-//! creates filled stores in `store.part/`, so that a store is complete or does not exist.
+//! Copies a store to `store.copy/` and exchanges the two, so that a change of the whole store can
+//! be tried first. Also creates filled stores in `store.part/`, so that a store is complete or does
+//! not exist.
 
 use crate::{Store, StoreContext, StoreError, files};
 use rocksdb::DB;
@@ -27,14 +28,16 @@ fn exchange(one: &Path, other: &Path) -> Result<(), StoreError> {
 /// Deletes a directory if it exists.
 fn remove(dir: &Path) -> Result<(), StoreError> {
     match fs::remove_dir_all(dir) {
-        Err(source) if source.kind() != io::ErrorKind::NotFound => Err(StoreError::io("clear", dir, source)),
+        Err(source) if source.kind() != io::ErrorKind::NotFound => {
+            Err(StoreError::io("clear", dir, source))
+        }
         _ => Ok(()),
     }
 }
 
 impl Store {
-    /// Creates the store in `dir` with the data that `fill` commits. If this fails or is interrupted, there is no
-    /// store.
+    /// Creates the store in `dir` with the data that `fill` commits. If this fails or is
+    /// interrupted, there is no store.
     ///
     /// # Errors
     /// As [`Store::open`], errors of `fill`, and [`StoreError::Io`] if a store exists.
@@ -56,11 +59,12 @@ impl Store {
         Ok(remove(&part)?)
     }
 
-    /// A copy of this store. It shares the table files, so copying is immediate. `identity` as in [`Store::open`]. The
-    /// next [`Store::open`] of this store deletes the copy.
+    /// A copy of this store. It shares the table files, so copying is immediate. `identity` as in
+    /// [`Store::open`]. The next [`Store::open`] of this store deletes the copy.
     ///
     /// # Errors
-    /// As [`Store::open`], and [`StoreError::Io`] on a file system that cannot exchange directories.
+    /// As [`Store::open`], and [`StoreError::Io`] on a file system that cannot exchange
+    /// directories.
     pub fn copy(&self, context: &StoreContext, identity: &[u8]) -> Result<Store, StoreError> {
         clear(&self.dir)?;
         let dir = copy_dir(&self.dir);
@@ -73,7 +77,8 @@ impl Store {
         files::create(&dir, identity, |db_dir| {
             Checkpoint::new(&self.db)
                 .and_then(|checkpoint| checkpoint.create_checkpoint(db_dir))
-                // A checkpoint may have no log, and a store without one counts as damaged. Opening it makes one.
+                // A checkpoint may have no log, and a store without one counts as damaged. Opening
+                // it makes one.
                 .and_then(|()| DB::open(&context.options(false), db_dir).map(drop))
                 .map_err(|source| StoreError::database(&dir, "copy the database", source))
         })?;
@@ -88,11 +93,12 @@ impl Store {
         clear(&self.dir)
     }
 
-    /// Replaces this store by the copy and deletes this one. The exchange is atomic, so a crash leaves one of them.
+    /// Replaces this store by the copy and deletes this one. The exchange is atomic, so a crash
+    /// leaves one of them.
     ///
     /// # Errors
-    /// [`StoreError::Io`] or [`StoreError::Locked`] if there is no copy, it is open, or the disk fails. One complete
-    /// store remains.
+    /// [`StoreError::Io`] or [`StoreError::Locked`] if there is no copy, it is open, or the disk
+    /// fails. One complete store remains.
     pub fn replace_by_copy(self) -> Result<(), StoreError> {
         // Keep the lock until the end.
         let Store { db, dir, _lock, .. } = self;

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 type Rows = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
-/// A [`Reader`] that sees uncommitted writes. A failed read returns nothing and is remembered. The group must then be
-/// discarded, because "no record" may be wrong.
+/// A [`Reader`] that sees uncommitted writes. A failed read returns nothing and is remembered. The
+/// group must then be discarded, because "no record" may be wrong.
 #[derive(Debug)]
 pub struct Disk {
     store: Arc<Store>,
@@ -53,9 +53,9 @@ impl Disk {
         }
         // After a failed commit the store accepts no other, so the pending writes can go.
         let pending = std::mem::take(&mut self.pending);
-        let writes = pending
-            .iter()
-            .flat_map(|(column, rows)| rows.iter().map(|(key, value)| (*column, key.as_slice(), value.as_deref())));
+        let writes = pending.iter().flat_map(|(column, rows)| {
+            rows.iter().map(|(key, value)| (*column, key.as_slice(), value.as_deref()))
+        });
         self.store.commit(WriteSet::of(writes), durability)
     }
 
@@ -75,7 +75,13 @@ impl Reader for Disk {
         })
     }
 
-    fn range(&self, column: Column, prefix: &[u8], from: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
+    fn range(
+        &self,
+        column: Column,
+        prefix: &[u8],
+        from: &[u8],
+        limit: usize,
+    ) -> Vec<(Vec<u8>, Vec<u8>)> {
         let lower = if from < prefix { prefix } else { from };
         let fresh: Vec<(&Vec<u8>, &Option<Vec<u8>>)> = self
             .pending
@@ -87,10 +93,11 @@ impl Reader for Disk {
         let range = KeyRange::prefix(prefix).from(lower);
         // Each pending deletion may hide a stored row.
         let wanted = limit.saturating_add(fresh.len());
-        let stored = self.store.scan(column, &range, Order::Ascending, wanted).unwrap_or_else(|error| {
-            self.remember(error);
-            Vec::new()
-        });
+        let stored =
+            self.store.scan(column, &range, Order::Ascending, wanted).unwrap_or_else(|error| {
+                self.remember(error);
+                Vec::new()
+            });
         if fresh.is_empty() {
             return stored;
         }
@@ -99,7 +106,11 @@ impl Reader for Disk {
         for (key, value) in fresh {
             merged.insert(key.clone(), value.clone());
         }
-        merged.into_iter().filter_map(|(key, value)| value.map(|value| (key, value))).take(limit).collect()
+        merged
+            .into_iter()
+            .filter_map(|(key, value)| value.map(|value| (key, value)))
+            .take(limit)
+            .collect()
     }
 }
 
@@ -111,7 +122,13 @@ impl Reader for Committed<'_> {
         self.0.get(column, key).ok().flatten()
     }
 
-    fn range(&self, column: Column, prefix: &[u8], from: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
+    fn range(
+        &self,
+        column: Column,
+        prefix: &[u8],
+        from: &[u8],
+        limit: usize,
+    ) -> Vec<(Vec<u8>, Vec<u8>)> {
         let lower = if from < prefix { prefix } else { from };
         let range = KeyRange::prefix(prefix).from(lower);
         self.0.scan(column, &range, Order::Ascending, limit).unwrap_or_default()

@@ -104,7 +104,11 @@ pub enum StoreError {
 
 impl StoreError {
     /// An error of RocksDB; damage if RocksDB reports damage.
-    pub(super) fn database(dir: &Path, operation: impl Into<String>, source: rocksdb::Error) -> Self {
+    pub(super) fn database(
+        dir: &Path,
+        operation: impl Into<String>,
+        source: rocksdb::Error,
+    ) -> Self {
         let (dir, operation) = (dir.to_path_buf(), operation.into());
         if source.kind() == ErrorKind::Corruption {
             let detail = source.into_string();
@@ -114,15 +118,24 @@ impl StoreError {
         }
     }
 
-    /// An error while opening or reading an existing store. Missing files and unreadable options are damage too.
-    pub(super) fn reading(dir: &Path, operation: impl Into<String>, source: rocksdb::Error) -> Self {
+    /// An error while opening or reading an existing store. Missing files and unreadable options
+    /// are damage too.
+    pub(super) fn reading(
+        dir: &Path,
+        operation: impl Into<String>,
+        source: rocksdb::Error,
+    ) -> Self {
         let damaged = match source.kind() {
             ErrorKind::InvalidArgument | ErrorKind::NotFound => true,
             ErrorKind::IOError => source.as_ref().contains("No such file"),
             _ => false,
         };
         if damaged {
-            StoreError::Corrupt { dir: dir.to_path_buf(), operation: operation.into(), detail: source.into_string() }
+            StoreError::Corrupt {
+                dir: dir.to_path_buf(),
+                operation: operation.into(),
+                detail: source.into_string(),
+            }
         } else {
             Self::database(dir, operation, source)
         }

@@ -26,24 +26,26 @@ pub struct LockFile(File);
 
 impl Drop for LockFile {
     fn drop(&mut self) {
-        // Closing the file is not enough: a child process that is just starting has a copy of the descriptor and
-        // thereby the lock. Errors have no consequence here.
+        // Closing the file is not enough: a child process that is just starting has a copy of the
+        // descriptor and thereby the lock. Errors have no consequence here.
         self.0.unlock().ok();
     }
 }
 
 impl LockFile {
-    /// Creates `dir` if needed and locks it. The lock (flock) belongs to the open file, so a second handle in this
-    /// process is refused too.
+    /// Creates `dir` if needed and locks it. The lock (flock) belongs to the open file, so a second
+    /// handle in this process is refused too.
     ///
-    /// Only the owner can access directory and file: whoever can read a file can lock it and so prevent a node from
-    /// starting.
+    /// Only the owner can access directory and file: whoever can read a file can lock it and so
+    /// prevent a node from starting.
     pub fn acquire(dir: &Path) -> Result<Self, StoreError> {
-        durable::make_own_dir(dir).map_err(|source| StoreError::io("use the directory", dir, source))?;
+        durable::make_own_dir(dir)
+            .map_err(|source| StoreError::io("use the directory", dir, source))?;
         Self::for_reading(dir)
     }
 
-    /// Locks an existing directory. Root may do so in that of another user, because it will write nothing else.
+    /// Locks an existing directory. Root may do so in that of another user, because it will write
+    /// nothing else.
     pub(super) fn for_reading(dir: &Path) -> Result<Self, StoreError> {
         let path = dir.join(LOCK_FILE);
         let mut file = OpenOptions::new()
@@ -54,7 +56,8 @@ impl LockFile {
             .mode(0o600)
             .open(&path)
             .map_err(|source| StoreError::io("open", &path, source))?;
-        durable::give_to_owner(&path).map_err(|source| StoreError::io("change the owner of", &path, source))?;
+        durable::give_to_owner(&path)
+            .map_err(|source| StoreError::io("change the owner of", &path, source))?;
         // A copied directory may be accessible to others. RocksDB has its own lock in the store.
         close_to_others(&path, 0o600);
         close_to_others(&store_dir(dir), 0o700);
@@ -63,7 +66,11 @@ impl LockFile {
             Err(TryLockError::WouldBlock) => {
                 let mut text = String::new();
                 // Without a readable process id, the message names no process.
-                let pid = (&file).take(32).read_to_string(&mut text).ok().and_then(|_| text.trim().parse().ok());
+                let pid = (&file)
+                    .take(32)
+                    .read_to_string(&mut text)
+                    .ok()
+                    .and_then(|_| text.trim().parse().ok());
                 return Err(StoreError::Locked { dir: dir.to_path_buf(), pid });
             }
             Err(TryLockError::Error(source)) => return Err(StoreError::io("lock", &path, source)),
@@ -88,7 +95,8 @@ fn close_to_others(path: &Path, mode: u32) {
 /// The rest of `VERSION`; number and identity are checked when reading.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Header {
-    /// Secret mark of this store's commits in its log. It is random, so that no client can forge it within a payment.
+    /// Secret mark of this store's commits in its log. It is random, so that no client can forge it
+    /// within a payment.
     pub(super) mark: [u8; 16],
 }
 
@@ -136,7 +144,8 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
             .map_err(|source| StoreError::io("read", &path, source))?,
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             return Err(corrupt(
-                "missing; if this folder is a mount point, mount the volume at the state directory instead",
+                "missing; if this folder is a mount point, mount the volume at the state \
+                 directory instead",
             ));
         }
         Err(source) => return Err(StoreError::io("open", &path, source)),
@@ -169,19 +178,25 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
 }
 
 fn version_text(identity: &[u8], mark: &[u8; 16]) -> String {
-    format!("{TITLE}\nversion {FORMAT_VERSION}\nidentity {}\nmark {}\nend\n", to_hex(identity), to_hex(mark))
+    format!(
+        "{TITLE}\nversion {FORMAT_VERSION}\nidentity {}\nmark {}\nend\n",
+        to_hex(identity),
+        to_hex(mark)
+    )
 }
 
 /// Replaces the identity `from` by `to`, atomically. Leaves any other store alone.
 pub(super) fn transfer(dir: &Path, from: &[u8], to: &[u8]) -> Result<(), StoreError> {
-    let Some((_, header)) = read_version(dir)?.filter(|(found, _)| *found == to_hex(from)) else { return Ok(()) };
+    let Some((_, header)) = read_version(dir)?.filter(|(found, _)| *found == to_hex(from)) else {
+        return Ok(());
+    };
     let path = store_dir(dir).join("VERSION");
     let written = durable::replace(&path, version_text(to, &header.mark).as_bytes());
     written.map_err(|source| StoreError::io("write", &path, source))
 }
 
-/// Creates a store under a temporary name, syncs it and renames it. `database` creates the database in the given
-/// directory.
+/// Creates a store under a temporary name, syncs it and renames it. `database` creates the database
+/// in the given directory.
 pub(super) fn create(
     dir: &Path,
     identity: &[u8],
@@ -196,8 +211,9 @@ pub(super) fn create(
     durable::make_dir(&fresh).map_err(|source| StoreError::io("create", &fresh, source))?;
     database(&fresh.join("db"))?;
     let mut mark = [0; 16];
-    getrandom::fill(&mut mark)
-        .map_err(|source| StoreError::io("draw a random mark for", &fresh, io::Error::other(source.to_string())))?;
+    getrandom::fill(&mut mark).map_err(|source| {
+        StoreError::io("draw a random mark for", &fresh, io::Error::other(source.to_string()))
+    })?;
     let version = fresh.join("VERSION");
     let text = version_text(identity, &mark);
     File::create(&version)
@@ -217,7 +233,8 @@ pub(super) fn create(
     Ok(Header { mark })
 }
 
-/// Checks for damage that RocksDB would hide by creating an empty database, or report without the file's name.
+/// Checks for damage that RocksDB would hide by creating an empty database, or report without the
+/// file's name.
 pub(super) fn require_database(dir: &Path) -> Result<(), StoreError> {
     let current = db_dir(dir).join("CURRENT");
     match fs::metadata(&current) {
@@ -232,7 +249,9 @@ pub(super) fn require_database(dir: &Path) -> Result<(), StoreError> {
 }
 
 pub(super) fn sync_dir(path: &Path) -> Result<(), StoreError> {
-    File::open(path).and_then(|dir| dir.sync_all()).map_err(|source| StoreError::io("sync", path, source))
+    File::open(path)
+        .and_then(|dir| dir.sync_all())
+        .map_err(|source| StoreError::io("sync", path, source))
 }
 
 fn to_hex(bytes: &[u8]) -> String {

@@ -1,8 +1,8 @@
 //! The framing of RocksDB's write-ahead log and manifest (`db/log_format.h`).
 //!
-//! A file has blocks of 32 KiB. A fragment is {masked CRC-32C: 4, length: 2, type: 1, payload}, little endian, and
-//! never crosses a block. Types: 1 whole record, 2 first, 3 middle, 4 last fragment. Less than seven bytes at the end
-//! of a block are padding.
+//! A file has blocks of 32 KiB. A fragment is {masked CRC-32C: 4, length: 2, type: 1, payload},
+//! little endian, and never crosses a block. Types: 1 whole record, 2 first, 3 middle, 4 last
+//! fragment. Less than seven bytes at the end of a block are padding.
 
 pub(super) const BLOCK: usize = 32 * 1024;
 pub(super) const FRAGMENT_HEADER: usize = 7;
@@ -34,7 +34,8 @@ struct Open {
     head: Vec<u8>,
 }
 
-/// Calls `visitor` for each record with its first `head_bytes`, and for damage in between. Continues after damage.
+/// Calls `visitor` for each record with its first `head_bytes`, and for damage in between.
+/// Continues after damage.
 pub(super) fn walk(bytes: &[u8], head_bytes: usize, mut visitor: impl FnMut(Frame<'_>)) {
     // A record may span blocks, so it is kept across them.
     let mut open: Option<Open> = None;
@@ -133,7 +134,8 @@ const fn crc32c_table() -> [u32; 256] {
     table
 }
 
-/// CRC-32C (Castagnoli) with one table lookup per byte. That is fast enough for a few MiB per start.
+/// CRC-32C (Castagnoli) with one table lookup per byte. That is fast enough for a few MiB per
+/// start.
 pub(super) fn crc32c(bytes: &[u8]) -> u32 {
     !bytes.iter().fold(!0, |crc: u32, byte| {
         let [low, ..] = crc.to_le_bytes();

@@ -1,35 +1,46 @@
 //! A replica's store: all its persistent records in one RocksDB, behind a small interface.
 //!
-//! **Layout.** A directory has `lock` and `store/` with `VERSION` (format number, identity, mark of the log) and `db/`
-//! (RocksDB with one column family). A [`Column`] is the first byte of a key, not a column family: dozens of stores
-//! share a process, and each column family would need its own write buffers and files. All stores of a process share
-//! the block cache, the write-buffer budget and the background threads of one [`StoreContext`].
+//! **Layout.** A directory has `lock` and `store/` with `VERSION` (format number, identity, mark of
+//! the log) and `db/` (RocksDB with one column family). A [`Column`] is the first byte of a key,
+//! not a column family: dozens of stores share a process, and each column family would need its own
+//! write buffers and files. All stores of a process share the block cache, the write-buffer budget
+//! and the background threads of one [`StoreContext`].
 //!
 //! **Guarantees.**
-//! 1. A [`WriteSet`] is atomic. After a crash it exists completely or not at all, and no later set exists without it.
-//! 2. With [`Durability::Synced`], a commit returns `Ok` only when it and all earlier ones are on disk (`fdatasync` of
-//!    the write-ahead log).
-//! 3. After the first failed write or sync, each later commit returns [`StoreError::Failed`]. Nothing is retried: a
-//!    kernel reports a failed sync once and may have dropped the data, so a successful second sync proves nothing (Rebello
-//!    et al., "Can Applications Recover from fsync Failures?", ATC 2020). Whether the failed set was written is known only
-//!    after reopening the store.
-//! 4. Damage results in an error ([`StoreError::Corrupt`]), never in a panic. Damaged files are not changed.
-//! 5. Only one process can use a store. A store of another replica or network, or of a newer format, is refused and not
+//! 1. A [`WriteSet`] is atomic. After a crash it exists completely or not at all, and no later set
+//!    exists without it.
+//! 2. With [`Durability::Synced`], a commit returns `Ok` only when it and all earlier ones are on
+//!    disk (`fdatasync` of the write-ahead log).
+//! 3. After the first failed write or sync, each later commit returns [`StoreError::Failed`].
+//!    Nothing is retried: a kernel reports a failed sync once and may have dropped the data, so a
+//!    successful second sync proves nothing (Rebello et al., "Can Applications Recover from fsync
+//!    Failures?", ATC 2020). Whether the failed set was written is known only after reopening the
+//!    store.
+//! 4. Damage results in an error ([`StoreError::Corrupt`]), never in a panic. Damaged files are not
 //!    changed.
+//! 5. Only one process can use a store. A store of another replica or network, or of a newer
+//!    format, is refused and not changed.
 //!
-//! **Recovery of the write-ahead log.** A crash may damage unsynced bytes, page by page in any order. None of RocksDB's
-//! recovery modes fits: *point in time* drops everything after the first damaged byte, even synced data. *Tolerate
-//! corrupted tail* refuses some damaged tails, but silently skips synced records after a wrong length or a zeroed page.
-//! *Absolute* refuses every damaged tail. So [`wal`] reads the log first, and then RocksDB replays it in point-in-time
-//! mode. Each commit has a mark with the sequence number up to which everything was synced at that time. If an intact
-//! mark after the first damage covers data at or after the damage, synced data is lost, and the store refuses to open.
+//! **Recovery of the write-ahead log.** A crash may damage unsynced bytes, page by page in any
+//! order. None of RocksDB's recovery modes fits: *point in time* drops everything after the first
+//! damaged byte, even synced data. *Tolerate corrupted tail* refuses some damaged tails, but
+//! silently skips synced records after a wrong length or a zeroed page. *Absolute* refuses every
+//! damaged tail. So [`wal`] reads the log first, and then RocksDB replays it in point-in-time mode.
+//! Each commit has a mark with the sequence number up to which everything was synced at that time.
+//! If an intact mark after the first damage covers data at or after the damage, synced data is
+//! lost, and the store refuses to open.
 //!
-//! One case cannot be detected: damage to the last synced group with nothing intact after it looks like an interrupted
-//! write, and so does a log that has been cut short. The protocol covers it: a starting replica asks its peers for the newest records that it has signed.
+//! One case cannot be detected: damage to the last synced group with nothing intact after it looks
+//! like an interrupted write, and so does a log that has been cut short. The protocol covers it: a
+//! starting replica asks its peers for the newest records that it has signed.
 //!
-//! **Creation** happens in `store.new/`, which is synced and renamed, so a crash leaves no store or a complete one. An
-//! existing store is never created again: a missing file in it is damage, not an empty ledger.
-#![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
+//! **Creation** happens in `store.new/`, which is synced and renamed, so a crash leaves no store or
+//! a complete one. An existing store is never created again: a missing file in it is damage, not an
+//! empty ledger.
+#![cfg_attr(
+    test,
+    allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")
+)]
 
 mod column;
 mod commit;
@@ -71,8 +82,8 @@ pub type Entry = (Vec<u8>, Vec<u8>);
 
 /// A replica's store. Reads run in parallel, commits one after another.
 ///
-/// Dropping it closes the database and releases the directory, but does not sync. [`Durability::Buffered`] commits
-/// survive the end of the process, not of the machine.
+/// Dropping it closes the database and releases the directory, but does not sync.
+/// [`Durability::Buffered`] commits survive the end of the process, not of the machine.
 #[derive(Debug)]
 pub struct Store {
     writer: Writer,
@@ -89,20 +100,21 @@ pub struct Examined {
     pub store: Store,
     /// The identity of its owner, hexadecimal.
     pub identity: String,
-    /// The damaged end of its log, if any. With intact records after it, the store may show writes that the next start
-    /// removes.
+    /// The damaged end of its log, if any. With intact records after it, the store may show writes
+    /// that the next start removes.
     pub tear: Option<Tear>,
 }
 
 impl Store {
     /// Opens the store in `dir`. Creates directory and store if needed.
     ///
-    /// `identity` (at most 256 bytes, such as genesis hash and replica) is stored at creation and must match later.
+    /// `identity` (at most 256 bytes, such as genesis hash and replica) is stored at creation and
+    /// must match later.
     ///
     /// # Errors
-    /// [`StoreError::Locked`] if another handle uses the directory, [`StoreError::Version`] for a later format,
-    /// [`StoreError::Identity`] for another owner, [`StoreError::Corrupt`] for damage, [`StoreError::Io`] and
-    /// [`StoreError::Database`] for other failures.
+    /// [`StoreError::Locked`] if another handle uses the directory, [`StoreError::Version`] for a
+    /// later format, [`StoreError::Identity`] for another owner, [`StoreError::Corrupt`] for
+    /// damage, [`StoreError::Io`] and [`StoreError::Database`] for other failures.
     pub fn open(dir: &Path, context: &StoreContext, identity: &[u8]) -> Result<Store, StoreError> {
         let lock = LockFile::acquire(dir)?;
         let header = match files::read_header(dir, identity)? {
@@ -124,7 +136,12 @@ impl Store {
         let db = opened.map_err(|source| StoreError::reading(dir, "open the database", source))?;
         // Opening has replayed the log into synced table files, so everything is durable now.
         let floor = db.latest_sequence_number();
-        Ok(Store { writer: Writer::new(header.mark, floor), db, dir: dir.to_path_buf(), _lock: lock })
+        Ok(Store {
+            writer: Writer::new(header.mark, floor),
+            db,
+            dir: dir.to_path_buf(),
+            _lock: lock,
+        })
     }
 
     /// The identity of the store in `dir`, in hex; `None` if there is no store.
@@ -150,14 +167,16 @@ impl Store {
         files::store_dir(dir).exists()
     }
 
-    /// Opens the store in `dir` read-only: nothing changes, and commits fail. No node can use it meanwhile.
+    /// Opens the store in `dir` read-only: nothing changes, and commits fail. No node can use it
+    /// meanwhile.
     ///
     /// # Errors
     /// As [`Store::open`], and [`StoreError::Missing`] if there is no store.
     pub fn examine(dir: &Path, context: &StoreContext) -> Result<Examined, StoreError> {
         // Check this before locking, which would create a lock file.
         let version = files::read_version(dir)?;
-        let (identity, header) = version.ok_or_else(|| StoreError::Missing { dir: dir.to_path_buf() })?;
+        let (identity, header) =
+            version.ok_or_else(|| StoreError::Missing { dir: dir.to_path_buf() })?;
         let lock = LockFile::for_reading(dir)?;
         let db_dir = files::db_dir(dir);
         files::require_database(dir)?;
@@ -165,7 +184,12 @@ impl Store {
         let db = DB::open_for_read_only(&context.options(false), &db_dir, false)
             .map_err(|source| StoreError::reading(dir, "open the database", source))?;
         let floor = db.latest_sequence_number();
-        let store = Store { writer: Writer::new(header.mark, floor), db, dir: dir.to_path_buf(), _lock: lock };
+        let store = Store {
+            writer: Writer::new(header.mark, floor),
+            db,
+            dir: dir.to_path_buf(),
+            _lock: lock,
+        };
         Ok(Examined { store, identity, tear })
     }
 
@@ -178,7 +202,8 @@ impl Store {
     /// The value at `key`, if any, as of the last commit.
     ///
     /// # Errors
-    /// [`StoreError::Corrupt`] if its block is damaged, [`StoreError::Database`] if it cannot be read.
+    /// [`StoreError::Corrupt`] if its block is damaged, [`StoreError::Database`] if it cannot be
+    /// read.
     pub fn get(&self, column: Column, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError> {
         self.db
             .get_pinned(column::key_of(column, key))
@@ -188,11 +213,18 @@ impl Store {
 
     /// Up to `limit` entries of `range` in `order`, from one consistent view.
     ///
-    /// The next page starts at [`KeyRange::after`] the last key of this one, or backward at [`KeyRange::before`].
+    /// The next page starts at [`KeyRange::after`] the last key of this one, or backward at
+    /// [`KeyRange::before`].
     ///
     /// # Errors
     /// As [`Store::get`].
-    pub fn scan(&self, column: Column, range: &KeyRange, order: Order, limit: usize) -> Result<Vec<Entry>, StoreError> {
+    pub fn scan(
+        &self,
+        column: Column,
+        range: &KeyRange,
+        order: Order,
+        limit: usize,
+    ) -> Result<Vec<Entry>, StoreError> {
         let mut entries = Vec::new();
         if limit == 0 {
             return Ok(entries);
@@ -204,8 +236,8 @@ impl Store {
         Ok(entries)
     }
 
-    /// Calls `visitor` for the entries of `range` in `order`, from one consistent view, until it breaks. Memory does
-    /// not grow with the range.
+    /// Calls `visitor` for the entries of `range` in `order`, from one consistent view, until it
+    /// breaks. Memory does not grow with the range.
     ///
     /// # Errors
     /// As [`Store::get`].
@@ -243,18 +275,20 @@ impl Store {
         entries.status().map_err(|source| self.read_error("scan", column, source))
     }
 
-    /// Commits `set` atomically. With [`Durability::Synced`], all earlier commits become durable too, even if `set` is
-    /// empty.
+    /// Commits `set` atomically. With [`Durability::Synced`], all earlier commits become durable
+    /// too, even if `set` is empty.
     ///
     /// # Errors
-    /// [`StoreError::TooLarge`] above [`MAX_WRITE_SET_BYTES`] (nothing is written, and the store still works);
-    /// [`StoreError::Write`] for the first failed write or sync, [`StoreError::Failed`] afterwards.
+    /// [`StoreError::TooLarge`] above [`MAX_WRITE_SET_BYTES`] (nothing is written, and the store
+    /// still works); [`StoreError::Write`] for the first failed write or sync,
+    /// [`StoreError::Failed`] afterwards.
     pub fn commit(&self, set: WriteSet, durability: Durability) -> Result<(), StoreError> {
         self.writer.commit(&self.db, &self.dir, set, durability)
     }
 
-    /// Commits any number of writes with a few megabytes of memory, in order and not atomically. The next synced commit makes them durable.
-    /// It asks `goes_on` before each set, and returns whether it has written everything.
+    /// Commits any number of writes with a few megabytes of memory, in order and not atomically.
+    /// The next synced commit makes them durable. It asks `goes_on` before each set, and returns
+    /// whether it has written everything.
     ///
     /// # Errors
     /// As [`Store::commit`].
@@ -278,8 +312,8 @@ impl Store {
         Ok(false)
     }
 
-    /// Rewrites all tables without deleted and replaced data. Takes as long as writing the store, and temporarily the
-    /// same space again.
+    /// Rewrites all tables without deleted and replaced data. Takes as long as writing the store,
+    /// and temporarily the same space again.
     pub fn compact(&self) {
         self.db.compact_range(None::<&[u8]>, None::<&[u8]>);
     }
@@ -298,13 +332,18 @@ impl Store {
     /// Size of its tables and value files in bytes, if available.
     #[must_use]
     pub fn table_bytes(&self) -> Option<u64> {
-        self.property("rocksdb.total-sst-files-size")?.checked_add(self.property("rocksdb.total-blob-file-size")?)
+        self.property("rocksdb.total-sst-files-size")?
+            .checked_add(self.property("rocksdb.total-blob-file-size")?)
     }
 
-    /// Used and maximum size in bytes of the process's cache for stores, including write buffers, if available.
+    /// Used and maximum size in bytes of the process's cache for stores, including write buffers,
+    /// if available.
     #[must_use]
     pub fn cache_bytes(&self) -> Option<(u64, u64)> {
-        Some((self.property("rocksdb.block-cache-usage")?, self.property("rocksdb.block-cache-capacity")?))
+        Some((
+            self.property("rocksdb.block-cache-usage")?,
+            self.property("rocksdb.block-cache-capacity")?,
+        ))
     }
 
     /// Whether a write has failed, so that all further commits fail.
@@ -313,7 +352,12 @@ impl Store {
         self.writer.is_failed()
     }
 
-    fn read_error(&self, operation: &'static str, column: Column, source: rocksdb::Error) -> StoreError {
+    fn read_error(
+        &self,
+        operation: &'static str,
+        column: Column,
+        source: rocksdb::Error,
+    ) -> StoreError {
         StoreError::reading(&self.dir, format!("{operation} in column {column:?}"), source)
     }
 }

@@ -1,15 +1,17 @@
 //! Gives the space of deleted rows back to the file system.
 //!
-//! RocksDB does so in the course of its compactions, with two exceptions. A file of long values stays as long as one of them is needed, so a
-//! single lasting value in each file would keep all deleted ones for ever. And compactions wait for hundreds of megabytes of new writes, which
-//! is much for a small store, and never happens in an idle one.
+//! RocksDB does so in the course of its compactions, with two exceptions. A file of long values
+//! stays as long as one of them is needed, so a single lasting value in each file would keep all
+//! deleted ones for ever. And compactions wait for hundreds of megabytes of new writes, which is
+//! much for a small store, and never happens in an idle one.
 
 use crate::{Store, StoreError};
 
 /// Deleted bytes below which a compaction is not worth its while.
 const DELETED_MIN: u64 = 4 << 20;
 
-/// The largest store that is compacted as a whole while it is in use. That takes seconds, in which other compactions wait.
+/// The largest store that is compacted as a whole while it is in use. That takes seconds, in which
+/// other compactions wait.
 const COMPACTED_MAX: u64 = 1 << 30;
 
 /// Keeps a store from holding much more than its rows.
@@ -17,28 +19,36 @@ const COMPACTED_MAX: u64 = 1 << 30;
 pub struct Reclaimer {
     /// Bytes deleted since the last compaction.
     deleted: u64,
-    /// Tenths of the files of long values, the oldest, out of which compactions move what is still needed.
+    /// Tenths of the files of long values, the oldest, out of which compactions move what is still
+    /// needed.
     tenths: u64,
 }
 
 impl Reclaimer {
-    /// To be called every second or so, with the bytes of rows that have been `deleted` since. May block for some seconds.
+    /// To be called every second or so, with the bytes of rows that have been `deleted` since. May
+    /// block for some seconds.
     ///
     /// # Errors
     /// [`StoreError::Database`] if an option cannot be set.
     pub fn reclaim(&mut self, store: &Store, deleted: u64) -> Result<(), StoreError> {
         let size = |name| store.property(name).unwrap_or(0);
-        let (tables, values) = (size("rocksdb.total-sst-files-size"), size("rocksdb.total-blob-file-size"));
-        // A compaction rewrites the tables, which still hold the deleted rows. So it writes at most twice what it frees.
+        let (tables, values) =
+            (size("rocksdb.total-sst-files-size"), size("rocksdb.total-blob-file-size"));
+        // A compaction rewrites the tables, which still hold the deleted rows. So it writes at most
+        // twice what it frees.
         let all = tables.saturating_add(values);
         self.deleted = self.deleted.saturating_add(deleted);
-        let compacts = all <= COMPACTED_MAX && self.deleted >= DELETED_MIN.max(tables / 3).max(all / 4);
+        let compacts =
+            all <= COMPACTED_MAX && self.deleted >= DELETED_MIN.max(tables / 3).max(all / 4);
         // RocksDB counts a value as garbage only once a compaction has met its deletion.
         let found = if compacts { std::mem::take(&mut self.deleted) } else { 0 };
         let garbage = size("rocksdb.live-blob-file-garbage-size").saturating_add(found);
-        // No more files than there is garbage: the next ones hold values that will soon be deleted anyway.
+        // No more files than there is garbage: the next ones hold values that will soon be deleted
+        // anyway.
         let garbage = garbage.saturating_mul(10).checked_div(values);
-        let tenths = garbage.filter(|tenths| *tenths >= 2).map_or(0, |tenths| tenths.saturating_add(1).min(10));
+        let tenths = garbage
+            .filter(|tenths| *tenths >= 2)
+            .map_or(0, |tenths| tenths.saturating_add(1).min(10));
         if tenths != self.tenths {
             let cutoff = format!("{}.{}", tenths / 10, tenths % 10);
             let options = [
@@ -47,7 +57,9 @@ impl Reclaimer {
                 ("blob_garbage_collection_force_threshold", "0.5"),
             ];
             let set = store.db.set_options(&options);
-            set.map_err(|source| StoreError::database(&store.dir, "collect deleted values", source))?;
+            set.map_err(|source| {
+                StoreError::database(&store.dir, "collect deleted values", source)
+            })?;
             self.tenths = tenths;
         }
         if compacts {
@@ -67,12 +79,15 @@ mod tests {
         const ROW_BYTES: u64 = 2 << 10;
         const KEPT: u64 = 4_096;
         let dir = tempfile::tempdir().unwrap();
-        let store = Store::open(dir.path(), &StoreContext::new(16 << 20, 8 << 20), b"space").unwrap();
+        let store =
+            Store::open(dir.path(), &StoreContext::new(16 << 20, 8 << 20), b"space").unwrap();
         let mut reclaimer = Reclaimer::default();
         for row in 0..4 * KEPT {
             let mut set = WriteSet::new();
             set.put(Column::Outcome, &row.to_be_bytes(), vec![1; ROW_BYTES as usize]);
-            let old = row.checked_sub(KEPT).inspect(|old| set.delete(Column::Outcome, &old.to_be_bytes()));
+            let old = row
+                .checked_sub(KEPT)
+                .inspect(|old| set.delete(Column::Outcome, &old.to_be_bytes()));
             store.commit(set, Durability::Buffered).unwrap();
             reclaimer.reclaim(&store, old.map_or(0, |_| ROW_BYTES)).unwrap();
             let tables = store.property("rocksdb.live-sst-files-size").unwrap();
@@ -85,7 +100,8 @@ mod tests {
         const EPOCH_BYTES: u64 = 256 << 10;
         const KEPT: u64 = 64;
         let dir = tempfile::tempdir().unwrap();
-        let store = Store::open(dir.path(), &StoreContext::new(16 << 20, 8 << 20), b"space").unwrap();
+        let store =
+            Store::open(dir.path(), &StoreContext::new(16 << 20, 8 << 20), b"space").unwrap();
         let disk = || {
             let files = std::fs::read_dir(files::db_dir(dir.path())).unwrap();
             files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len())).sum::<u64>()
@@ -97,7 +113,9 @@ mod tests {
                 set.put(Column::Outcome, &epoch.to_be_bytes(), vec![1; EPOCH_BYTES as usize]);
                 set.put(Column::Object, &epoch.to_be_bytes(), [2; 4 << 10]);
             }
-            let old = epoch.checked_sub(KEPT).inspect(|old| set.delete(Column::Outcome, &old.to_be_bytes()));
+            let old = epoch
+                .checked_sub(KEPT)
+                .inspect(|old| set.delete(Column::Outcome, &old.to_be_bytes()));
             store.commit(set, Durability::Buffered).unwrap();
             reclaimer.reclaim(&store, old.map_or(0, |_| EPOCH_BYTES)).unwrap();
             largest = largest.max(disk());

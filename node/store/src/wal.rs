@@ -1,19 +1,21 @@
-//! Checks the write-ahead log before RocksDB reads it, to distinguish an interrupted write from lost data (see the head
-//! of [`super`]).
+//! Checks the write-ahead log before RocksDB reads it, to distinguish an interrupted write from
+//! lost data (see the head of [`super`]).
 //!
-//! A log record is a write batch {sequence number of its first write: 8, number of writes: 4, operations}. Each of our
-//! batches begins with a log-only operation that holds a [`Mark`].
+//! A log record is a write batch {sequence number of its first write: 8, number of writes: 4,
+//! operations}. Each of our batches begins with a log-only operation that holds a [`Mark`].
 //!
-//! Let *end* be the last sequence number that replay reaches: all records up to the first damage, continuing in the
-//! next file only if that starts at end + 1. (This happens after a crash, a recovery and a second crash.) If a file
-//! starts later and table files lack the writes in between, that is damage too: the previous file was cut at the end of
-//! a record, which RocksDB does not notice. An intact mark after the damage says that everything up to `synced` was on
-//! disk. Data is lost if the largest such `synced` exceeds *end* and everything in table files, which is known from
-//! each `floor` (the content of synced table files when the store was opened) and from the manifest's last sequence
-//! number.
+//! Let *end* be the last sequence number that replay reaches: all records up to the first damage,
+//! continuing in the next file only if that starts at end + 1. (This happens after a crash, a
+//! recovery and a second crash.) If a file starts later and table files lack the writes in between,
+//! that is damage too: the previous file was cut at the end of a record, which RocksDB does not
+//! notice. An intact mark after the damage says that everything up to `synced` was on disk. Data is
+//! lost if the largest such `synced` exceeds *end* and everything in table files, which is known
+//! from each `floor` (the content of synced table files when the store was opened) and from the
+//! manifest's last sequence number.
 //!
-//! The manifest is checked as well, because RocksDB treats a shortened manifest as one with an interrupted last edit.
-//! If it has less than a `floor`, or the log starts after a gap, edits and thereby table files are missing.
+//! The manifest is checked as well, because RocksDB treats a shortened manifest as one with an
+//! interrupted last edit. If it has less than a `floor`, or the log starts after a gap, edits and
+//! thereby table files are missing.
 
 use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
@@ -26,8 +28,8 @@ const BATCH_HEADER: usize = 12;
 pub(super) const MARK_PREFIX: [u8; 2] = [3, 32];
 /// Length of the batch header and the mark.
 pub(super) const BATCH_HEAD: usize = BATCH_HEADER + 2 + 32;
-/// Number of bytes of a manifest edit to read for its last sequence number: id and comparator have less than 128 bytes
-/// each.
+/// Number of bytes of a manifest edit to read for its last sequence number: id and comparator have
+/// less than 128 bytes each.
 const EDIT_HEAD: usize = 512;
 
 /// The mark in a commit.
@@ -44,7 +46,8 @@ pub(super) struct Mark {
 impl Mark {
     pub(super) fn encode(&self) -> [u8; 32] {
         let mut bytes = [0; 32];
-        let parts = self.store.into_iter().chain(self.floor.to_le_bytes()).chain(self.synced.to_le_bytes());
+        let parts =
+            self.store.into_iter().chain(self.floor.to_le_bytes()).chain(self.synced.to_le_bytes());
         for (byte, part) in bytes.iter_mut().zip(parts) {
             *byte = part;
         }
@@ -87,12 +90,13 @@ pub struct Tear {
     pub path: PathBuf,
     /// Its position in bytes.
     pub offset: usize,
-    /// Whether there are intact records after it, which RocksDB might replay. Opening the store removes them.
+    /// Whether there are intact records after it, which RocksDB might replay. Opening the store
+    /// removes them.
     pub behind: bool,
 }
 
-/// Checks the log in `db_dir` of the store in `dir`. Removes a damaged end that RocksDB might replay past, in later
-/// files first, so that a crash in between leaves the same situation.
+/// Checks the log in `db_dir` of the store in `dir`. Removes a damaged end that RocksDB might
+/// replay past, in later files first, so that a crash in between leaves the same situation.
 ///
 /// # Errors
 /// As [`judge`], and [`StoreError::Io`] if the end cannot be removed.
@@ -104,8 +108,9 @@ pub(super) fn check(dir: &Path, db_dir: &Path, store: &[u8; 16]) -> Result<(), S
     }
     let cut = |path: &Path, bytes: usize| {
         let file = OpenOptions::new().write(true).open(path);
-        let cut =
-            file.and_then(|file| file.set_len(u64::try_from(bytes).unwrap_or(u64::MAX)).and_then(|()| file.sync_all()));
+        let cut = file.and_then(|file| {
+            file.set_len(u64::try_from(bytes).unwrap_or(u64::MAX)).and_then(|()| file.sync_all())
+        });
         cut.map_err(|source| StoreError::io("cut the torn tail off", path, source))
     };
     for later in log_files(db_dir)?.iter().rev().take_while(|later| **later != path) {
@@ -118,19 +123,27 @@ pub(super) fn check(dir: &Path, db_dir: &Path, store: &[u8; 16]) -> Result<(), S
 ///
 /// # Errors
 /// [`StoreError::Corrupt`] if synced data is lost, [`StoreError::Io`] if a log cannot be read.
-pub(super) fn judge(dir: &Path, db_dir: &Path, store: &[u8; 16]) -> Result<Option<Tear>, StoreError> {
+pub(super) fn judge(
+    dir: &Path,
+    db_dir: &Path,
+    store: &[u8; 16],
+) -> Result<Option<Tear>, StoreError> {
     let corrupt = |operation: &str, detail: String| StoreError::Corrupt {
         dir: dir.to_path_buf(),
         operation: operation.to_owned(),
         detail,
     };
     let tables = manifest_end(db_dir)?;
-    let mut replay = Replay { tables: tables.as_ref().map_or(0, |(_, tables)| *tables), ..Replay::default() };
+    let mut replay =
+        Replay { tables: tables.as_ref().map_or(0, |(_, tables)| *tables), ..Replay::default() };
     let logs = log_files(db_dir)?;
     if logs.is_empty() {
-        // RocksDB always keeps one log, but would start without it, and so without the newest votes.
-        let detail =
-            format!("{}/*.log: missing; these files hold the newest data, and must not be deleted", db_dir.display());
+        // RocksDB always keeps one log, but would start without it, and so without the newest
+        // votes.
+        let detail = format!(
+            "{}/*.log: missing; these files hold the newest data, and must not be deleted",
+            db_dir.display()
+        );
         return Err(corrupt("check the write-ahead log", detail));
     }
     for path in logs {
@@ -154,18 +167,20 @@ pub(super) fn judge(dir: &Path, db_dir: &Path, store: &[u8; 16]) -> Result<Optio
         return Err(corrupt(
             "check the write-ahead log",
             format!(
-                "{}: damaged at byte {offset}; writes up to {} were synced, but those after {reach} cannot be read",
+                "{}: damaged at byte {offset}; writes up to {} were synced, but those after \
+                 {reach} cannot be read",
                 path.display(),
                 replay.synced
             ),
         ));
     }
-    // No mark covers the intact records after the damage. RocksDB skips a zeroed page silently and would replay a later
-    // commit without an earlier one.
+    // No mark covers the intact records after the damage. RocksDB skips a zeroed page silently and
+    // would replay a later commit without an earlier one.
     Ok(Some(Tear { path: path.clone(), offset: *offset, behind: replay.behind }))
 }
 
-/// The manifest in use and its last sequence number in table files; `None` if it is missing, which RocksDB reports.
+/// The manifest in use and its last sequence number in table files; `None` if it is missing, which
+/// RocksDB reports.
 fn manifest_end(db_dir: &Path) -> Result<Option<(PathBuf, u64)>, StoreError> {
     let current = db_dir.join("CURRENT");
     let name = fs::read(&current).map_err(|source| StoreError::io("read", &current, source))?;
@@ -189,8 +204,8 @@ fn manifest_end(db_dir: &Path) -> Result<Option<(PathBuf, u64)>, StoreError> {
     Ok(Some((path, end)))
 }
 
-/// The last sequence number in a manifest edit (RocksDB `VersionEdit::EncodeTo`). Only two strings and some numbers
-/// precede it.
+/// The last sequence number in a manifest edit (RocksDB `VersionEdit::EncodeTo`). Only two strings
+/// and some numbers precede it.
 fn last_sequence(mut edit: &[u8]) -> Option<u64> {
     loop {
         match varint(&mut edit)? {
@@ -228,7 +243,9 @@ fn log_files(db_dir: &Path) -> Result<Vec<PathBuf>, StoreError> {
     let mut files = Vec::new();
     for entry in fs::read_dir(db_dir).map_err(failed)? {
         let path = entry.map_err(failed)?.path();
-        let number = path.file_name().and_then(|name| name.to_str()?.strip_suffix(".log")?.parse::<u64>().ok());
+        let number = path
+            .file_name()
+            .and_then(|name| name.to_str()?.strip_suffix(".log")?.parse::<u64>().ok());
         if let Some(number) = number {
             files.push((number, path));
         }
@@ -265,13 +282,18 @@ impl Replay {
                         self.mark(mark);
                     }
                     let in_later_file = self.damage.as_ref().is_some_and(|(at, _)| at != path);
-                    let continues = self.end.and_then(|end| end.checked_add(1)) == Some(record.start);
+                    let continues =
+                        self.end.and_then(|end| end.checked_add(1)) == Some(record.start);
                     if in_later_file && position == 0 && continues {
                         self.damage = None;
                         self.behind = false;
                     }
                     let held = self.tables.max(self.floor).saturating_add(1);
-                    if position == 0 && self.damage.is_none() && self.end.is_some() && !continues && record.start > held
+                    if position == 0
+                        && self.damage.is_none()
+                        && self.end.is_some()
+                        && !continues
+                        && record.start > held
                     {
                         self.damage = self.last.clone();
                     }
@@ -323,20 +345,24 @@ fn record(head: &[u8], store: &[u8; 16]) -> Option<Record> {
     let start = u64::from_le_bytes(*head.first_chunk()?);
     let count = u32::from_le_bytes(*head.get(8..)?.first_chunk()?);
     let end = start.checked_add(u64::from(count))?.saturating_sub(1);
-    let mark = head.get(BATCH_HEADER..).and_then(|rest| Mark::decode(rest.strip_prefix(&MARK_PREFIX)?, store));
+    let mark = head
+        .get(BATCH_HEADER..)
+        .and_then(|rest| Mark::decode(rest.strip_prefix(&MARK_PREFIX)?, store));
     Some(Record { start, end, mark })
 }
 
 /// Intact marks in a damaged block.
 fn stray_marks<'a>(bytes: &'a [u8], store: &'a [u8; 16]) -> impl Iterator<Item = Mark> + use<'a> {
     const BEFORE: usize = FRAGMENT_HEADER + BATCH_HEADER + MARK_PREFIX.len();
-    bytes.windows(store.len()).enumerate().filter(move |(_, window)| *window == store).filter_map(move |(at, _)| {
-        let (kind, payload) = fragment(bytes.get(at.checked_sub(BEFORE)?..)?)?;
-        if !matches!(kind, 1 | 2) {
-            return None;
-        }
-        record(payload, store)?.mark
-    })
+    bytes.windows(store.len()).enumerate().filter(move |(_, window)| *window == store).filter_map(
+        move |(at, _)| {
+            let (kind, payload) = fragment(bytes.get(at.checked_sub(BEFORE)?..)?)?;
+            if !matches!(kind, 1 | 2) {
+                return None;
+            }
+            record(payload, store)?.mark
+        },
+    )
 }
 
 /// Reads a log file, and its framing as that of a manifest. Returns the number of records.
@@ -350,7 +376,11 @@ pub(super) fn records(bytes: &[u8], store: &[u8; 16]) -> usize {
     let found = findings(bytes, store);
     let mut replay = Replay::default();
     replay.file(Path::new("log"), bytes.len(), &found);
-    found.iter().filter(|finding| matches!(finding, Finding::Record(_))).count().saturating_add(edits)
+    found
+        .iter()
+        .filter(|finding| matches!(finding, Finding::Record(_)))
+        .count()
+        .saturating_add(edits)
 }
 
 #[cfg(test)]

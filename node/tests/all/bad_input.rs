@@ -1,7 +1,9 @@
-//! Invalid input: each case is refused with a stable error kind or exit code, without a panic or lost data.
+//! Invalid input: each case is refused with a stable error kind or exit code, without a panic or
+//! lost data.
 
 use crate::support::net::{
-    Endpoint, LONG, LONG_MS, Local, Net, Person, Process, Rng, copy, node, reserve_ports, seed, turn,
+    Endpoint, LONG, LONG_MS, Local, Net, Person, Process, Rng, copy, node, reserve_ports, seed,
+    turn,
 };
 use serde_json::{Value, json};
 use smt_api::schema::WaitFor;
@@ -15,7 +17,8 @@ use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-// ---- requests ---------------------------------------------------------------------------------------------------------
+// ----
+// requests ---------------------------------------------------------------------------------------------------------
 
 /// A refusal as a client sees it.
 #[derive(Debug, PartialEq)]
@@ -33,7 +36,8 @@ pub fn post(url: &str, headers: &str, body: &[u8]) -> (u16, String) {
     stream.set_read_timeout(Some(LONG)).unwrap();
     write!(
         stream,
-        "POST / HTTP/1.1\r\nHost: {host}\r\n{headers}Connection: close\r\nContent-Length: {}\r\n\r\n",
+        "POST / HTTP/1.1\r\nHost: {host}\r\n{headers}Connection: close\r\nContent-Length: \
+         {}\r\n\r\n",
         body.len()
     )
     .unwrap();
@@ -47,10 +51,16 @@ pub fn post(url: &str, headers: &str, body: &[u8]) -> (u16, String) {
 
 fn refusal(endpoint: &Endpoint, body: &[u8]) -> Result<Seen, String> {
     let (status, text) = post(endpoint.client.url(), "", body);
-    let answer: Value = serde_json::from_str(&text).map_err(|error| format!("status {status}, {text:?}: {error}"))?;
+    let answer: Value = serde_json::from_str(&text)
+        .map_err(|error| format!("status {status}, {text:?}: {error}"))?;
     let data = &answer["error"]["data"];
     let kind = data["kind"].as_str().ok_or_else(|| format!("no refusal: {text}"))?.to_owned();
-    Ok(Seen { status, kind, retryable: data["retryable"] == true, details: data["details"].clone() })
+    Ok(Seen {
+        status,
+        kind,
+        retryable: data["retryable"] == true,
+        details: data["details"].clone(),
+    })
 }
 
 fn call(method: &str, params: Value) -> Vec<u8> {
@@ -58,7 +68,10 @@ fn call(method: &str, params: Value) -> Vec<u8> {
 }
 
 fn submit(payment: &[u8], wait: &str) -> Vec<u8> {
-    call("smt_submitTransaction", json!({"payment": hex::encode(payment), "wait": wait, "timeout_ms": LONG_MS}))
+    call(
+        "smt_submitTransaction",
+        json!({"payment": hex::encode(payment), "wait": wait, "timeout_ms": LONG_MS}),
+    )
 }
 
 /// A row: what is sent, and the word, retryability and HTTP status it must come back with.
@@ -95,8 +108,11 @@ impl Row {
     /// What is wrong with the answer of `endpoint`, if anything.
     fn fault(&self, endpoint: &Endpoint) -> Option<String> {
         let at = format!("{} at {}", self.name, endpoint.node);
-        // A forwarder may have offered an earlier row's payment to a second replica, which gives it up a little later than the first.
-        let is_held = |seen: &Result<Seen, String>| seen.as_ref().is_ok_and(|seen| seen.kind == "seq_conflict");
+        // A forwarder may have offered an earlier row's payment to a second replica, which gives it
+        // up a little later than the first.
+        let is_held = |seen: &Result<Seen, String>| {
+            seen.as_ref().is_ok_and(|seen| seen.kind == "seq_conflict")
+        };
         let mut answer = refusal(endpoint, &self.body);
         for _ in 0..50 {
             if self.kind != "seq_conflict" && is_held(&answer) {
@@ -107,9 +123,12 @@ impl Row {
         match answer {
             Err(text) => Some(format!("{at}: {text}")),
             Ok(seen) => {
-                let detail = self.detail.as_ref().is_none_or(|(name, value)| seen.details[name] == json!(value));
-                let as_wanted =
-                    (seen.kind.as_str(), seen.retryable, seen.status) == (self.kind, self.retryable, self.status);
+                let detail = self
+                    .detail
+                    .as_ref()
+                    .is_none_or(|(name, value)| seen.details[name] == json!(value));
+                let as_wanted = (seen.kind.as_str(), seen.retryable, seen.status)
+                    == (self.kind, self.retryable, self.status);
                 (!as_wanted || !detail).then(|| {
                     format!(
                         "{at}: wanted {} {} {} {:?}, got {seen:?}",
@@ -125,7 +144,8 @@ impl Row {
 fn transport_rows() -> Vec<Row> {
     let info = call("smt_nodeInfo", json!({}));
     let many = |count: usize| {
-        let calls: Vec<Value> = (0..count).map(|_| serde_json::from_slice(&info).unwrap()).collect();
+        let calls: Vec<Value> =
+            (0..count).map(|_| serde_json::from_slice(&info).unwrap()).collect();
         serde_json::to_vec(&calls).unwrap()
     };
     let deep = [vec![b'['; 100_000], vec![b']'; 100_000]].concat();
@@ -135,7 +155,12 @@ fn transport_rows() -> Vec<Row> {
         row("bytes that are no UTF-8", vec![0xff, 0xfe, 0x00], "malformed_json"),
         row(
             "nested too deep",
-            [br#"{"jsonrpc":"2.0","id":1,"method":"smt_getAccount","params":{"address":"#, &deep[..], b"}}"].concat(),
+            [
+                br#"{"jsonrpc":"2.0","id":1,"method":"smt_getAccount","params":{"address":"#,
+                &deep[..],
+                b"}}",
+            ]
+            .concat(),
             "invalid_params",
         ),
         row("no request", b"17".to_vec(), "invalid_request"),
@@ -143,19 +168,35 @@ fn transport_rows() -> Vec<Row> {
         row("unknown method", call("smt_mint", json!({})), "unknown_method"),
         row("positional parameters", call("smt_getAccount", json!(["x"])), "invalid_params"),
         row("unknown parameter", call("smt_nodeInfo", json!({"verbose": true})), "invalid_params"),
-        row("oversized body", vec![b' '; (1 << 20) + 1], "body_too_large").status(413).detail("max", 1 << 20),
+        row("oversized body", vec![b' '; (1 << 20) + 1], "body_too_large")
+            .status(413)
+            .detail("max", 1 << 20),
         row("too many in a batch", many(51), "batch_too_large").detail("max", 50),
         row("empty batch", b"[]".to_vec(), "invalid_request"),
-        row("subscription over HTTP", call("smt_subscribe", json!({"topic": "epochs"})), "not_available"),
+        row(
+            "subscription over HTTP",
+            call("smt_subscribe", json!({"topic": "epochs"})),
+            "not_available",
+        ),
     ]
 }
 
-/// Payments and questions that concern `payer`'s shard; its next seq is `next`, its balance `balance`.
-fn shard_rows(net: &Net, payer: &Person, payee: &Person, next: u64, balance: u64, rng: &mut Rng) -> Vec<Row> {
+/// Payments and questions that concern `payer`'s shard; its next seq is `next`, its balance
+/// `balance`.
+fn shard_rows(
+    net: &Net,
+    payer: &Person,
+    payee: &Person,
+    next: u64,
+    balance: u64,
+    rng: &mut Rng,
+) -> Vec<Row> {
     let payment = |seq: u64, amount: u64| net.sign(payer, seq, payee, amount).payment;
-    let pay = |seq: u64, amount: u64| submit(&net.sign(payer, seq, payee, amount).to_bytes(), "final");
+    let pay =
+        |seq: u64, amount: u64| submit(&net.sign(payer, seq, payee, amount).to_bytes(), "final");
     let good = payment(next, 5).sign(&payer.key).to_bytes();
-    let foreign = Payment { network: NetworkId(net.network.0 ^ 1), ..payment(next, 5) }.sign(&payer.key);
+    let foreign =
+        Payment { network: NetworkId(net.network.0 ^ 1), ..payment(next, 5) }.sign(&payer.key);
     let own = Payment { payee: payer.address, ..payment(next, 5) }.sign(&payer.key);
     let mut forged = good.clone();
     *forged.last_mut().unwrap() ^= 1;
@@ -176,19 +217,29 @@ fn shard_rows(net: &Net, payer: &Person, payee: &Person, next: u64, balance: u64
     let account = |address: &str| call("smt_getAccount", json!({ "address": address }));
     let used = next.checked_sub(1).expect("the payer has paid before");
     vec![
-        row("wrong network", submit(&foreign.to_bytes(), "final"), "wrong_network").detail("network", net.network),
+        row("wrong network", submit(&foreign.to_bytes(), "final"), "wrong_network")
+            .detail("network", net.network),
         row("mistyped address, account", account(&mistyped), "bad_address"),
-        row("mistyped address, faucet", call("smt_faucet", json!({ "address": mistyped })), "bad_address"),
+        row(
+            "mistyped address, faucet",
+            call("smt_faucet", json!({ "address": mistyped })),
+            "bad_address",
+        ),
         row("no address at all", account("hello"), "bad_address"),
-        row("address of a main network", account(&main), "wrong_prefix").detail("prefix", Hrp::Dev.as_str()),
+        row("address of a main network", account(&main), "wrong_prefix")
+            .detail("prefix", Hrp::Dev.as_str()),
         row("bad signature", submit(&forged, "final"), "bad_signature"),
         row("signature of somebody else", submit(&other_payer, "final"), "bad_signature"),
         row("small-order key", submit(&weak, "final"), "weak_key"),
         row("seq too low", pay(used, 77), "seq_used").detail("next_seq", next),
-        row("seq far too high", pay(next + 1_025, 5), "seq_too_high").retryable().detail("next_seq", next),
+        row("seq far too high", pay(next + 1_025, 5), "seq_too_high")
+            .retryable()
+            .detail("next_seq", next),
         row("the largest seq", pay(u64::MAX, 5), "seq_too_high").retryable(),
         row("amount 0", pay(next, 0), "amount_zero"),
-        row("overdraft", pay(next, balance + 1), "insufficient_funds").retryable().detail("balance", balance),
+        row("overdraft", pay(next, balance + 1), "insufficient_funds")
+            .retryable()
+            .detail("balance", balance),
         row("the largest amount", pay(next, u64::MAX), "insufficient_funds").retryable(),
         row("self-payment", submit(&own.to_bytes(), "final"), "self_payment"),
         row("memo too long", submit(&long_memo, "final"), "memo_too_long").detail("max", 64),
@@ -197,13 +248,21 @@ fn shard_rows(net: &Net, payer: &Person, payee: &Person, next: u64, balance: u64
         row("a byte too many", submit(&[good.clone(), vec![0]].concat(), "final"), "bad_encoding"),
         row("unknown account, query", account(&stranger.text().0), "unknown_account"),
         row("unknown account, payer", submit(&unknown, "final"), "unknown_account"),
-        row("unknown payment", call("smt_getReceipt", json!({"id": "ab".repeat(32)})), "unknown_transaction"),
+        row(
+            "unknown payment",
+            call("smt_getReceipt", json!({"id": "ab".repeat(32)})),
+            "unknown_transaction",
+        ),
         row(
             "faucet asked for too much",
             call("smt_faucet", json!({"address": text, "amount": "1000000001"})),
             "faucet_limit",
         ),
-        row("history cursor of another account", history(&text, &hex::encode(payee.address.0)), "invalid_params"),
+        row(
+            "history cursor of another account",
+            history(&text, &hex::encode(payee.address.0)),
+            "invalid_params",
+        ),
         row("no such shard", call("smt_getSnapshot", json!({"shard": "7"})), "unknown_shard"),
         row(
             "snapshot of a far epoch",
@@ -218,7 +277,8 @@ fn history(address: &str, before: &str) -> Vec<u8> {
     call("smt_getAccountHistory", json!({ "address": address, "before": before }))
 }
 
-/// Panics of any thread of this process since the first look, except in the code of tests: those that share this process may panic on purpose.
+/// Panics of any thread of this process since the first look, except in the code of tests: those
+/// that share this process may panic on purpose.
 fn panics() -> usize {
     static SEEN: AtomicUsize = AtomicUsize::new(0);
     static ONCE: std::sync::Once = std::sync::Once::new();
@@ -249,12 +309,14 @@ fn requests() {
     here.pay(&net.sign(payer, 0, payee, 100), WaitFor::Final);
     let (mut balance, mut faults) = (start - 100, Vec::new());
     for endpoint in [here, there] {
-        let rows = transport_rows().into_iter().chain(shard_rows(net, payer, payee, 1, balance, &mut rng));
+        let rows =
+            transport_rows().into_iter().chain(shard_rows(net, payer, payee, 1, balance, &mut rng));
         faults.extend(rows.filter_map(|row| row.fault(endpoint)));
     }
     assert!(faults.is_empty(), "{} rows are wrong:\n{}", faults.len(), faults.join("\n"));
 
-    // Same seq and other payment, while the first waits for its turn: both endpoints lead to one gateway, which keeps the first.
+    // Same seq and other payment, while the first waits for its turn: both endpoints lead to one
+    // gateway, which keeps the first.
     let held = net.sign(payer, 2, payee, 20);
     for (endpoint, other) in [(here, 21), (there, 22)] {
         endpoint.submit(&held, WaitFor::Received, LONG_MS).expect("one ahead of its turn is held");
@@ -266,8 +328,12 @@ fn requests() {
         assert_eq!(rival.detail("other", held.payment.id()).fault(endpoint), None);
     }
     // Its turn does not come: given up with a reason, and free to be sent again.
-    let waited = row("a turn that does not come", submit(&held.to_bytes(), "final"), "expired").retryable();
-    assert_eq!(waited.detail("waiting_for", "an earlier payment of the same payer").fault(there), None);
+    let waited =
+        row("a turn that does not come", submit(&held.to_bytes(), "final"), "expired").retryable();
+    assert_eq!(
+        waited.detail("waiting_for", "an earlier payment of the same payer").fault(there),
+        None
+    );
 
     // Nothing of all this has left a mark: the slots refused above take a good payment, in order.
     for (seq, endpoint) in [(1, there), (2, here), (3, there)] {
@@ -290,7 +356,8 @@ fn requests() {
     assert_eq!(panics(), panics_before, "threads that panicked");
 }
 
-// ---- starting ---------------------------------------------------------------------------------------------------------
+// ----
+// starting ---------------------------------------------------------------------------------------------------------
 
 /// The smallest network.
 const SMALL: &[&str] = &["--shards", "1", "--epoch-ms", "200"];
@@ -325,13 +392,17 @@ fn unknown_setting() {
     assert_eq!(code, 2, "{text}");
     assert!(
         text.contains(&format!(
-            "error: unknown key `epoch_mss` in file {file}; known keys: accounts, archive, balance, circuits,"
+            "error: unknown key `epoch_mss` in file {file}; known keys: accounts, archive, \
+             balance, circuits,"
         )),
         "{text}"
     );
     let (code, text) = refused(&[], &[("SMT_DEV_SHARDS", "1")]);
     assert_eq!(code, 2, "{text}");
-    assert!(text.contains("error: unknown key `SMT_DEV_SHARDS` in the environment; known keys: "), "{text}");
+    assert!(
+        text.contains("error: unknown key `SMT_DEV_SHARDS` in the environment; known keys: "),
+        "{text}"
+    );
     let (code, text) = refused(&["--shard", "1"], &[]);
     assert_eq!(code, 2, "{text}");
     assert!(text.contains("--shard"), "{text}");
@@ -351,7 +422,10 @@ fn wrong_setting() {
     );
     let (code, text) = refused(&["--config", "no/such/file.toml"], &[]);
     assert_eq!(code, 2, "{text}");
-    assert!(text.starts_with("error: cannot read the configuration file no/such/file.toml: "), "{text}");
+    assert!(
+        text.starts_with("error: cannot read the configuration file no/such/file.toml: "),
+        "{text}"
+    );
     let (code, text) = refused(&["--fresh"], &[]);
     assert_eq!(code, 1, "{text}");
     assert!(text.contains("--state"), "{text}");
@@ -371,7 +445,8 @@ fn busy_port() {
     // Without --exact-ports the next free ones are taken.
     let mut process = Process::start(&[&["--rpc-port", &port], SMALL].concat(), |_| {});
     let line = process.ready();
-    let urls: Vec<&str> = line["rpc"].as_array().unwrap().iter().map(|rpc| rpc["url"].as_str().unwrap()).collect();
+    let urls: Vec<&str> =
+        line["rpc"].as_array().unwrap().iter().map(|rpc| rpc["url"].as_str().unwrap()).collect();
     assert_eq!(urls.len(), 3);
     assert!(urls.iter().all(|url| !url.ends_with(&format!(":{port}"))), "{urls:?}");
     // It says so, and what the other commands need to find it.
@@ -379,7 +454,8 @@ fn busy_port() {
     process.wait_error(&format!("--rpc {}", urls[0]));
 }
 
-/// As a container and a closed terminal have it: variables that an orchestrator sets or leaves empty, clients from outside, SIGHUP at the end.
+/// As a container and a closed terminal have it: variables that an orchestrator sets or leaves
+/// empty, clients from outside, SIGHUP at the end.
 #[test]
 fn it_runs_in_a_container_and_leaves_nothing_behind() {
     let _turn = turn();
@@ -393,7 +469,12 @@ fn it_runs_in_a_container_and_leaves_nothing_behind() {
             command.env("SMT_PORT", "tcp://10.96.0.7:9401").env("SMT_SERVICE_HOST", "10.96.0.7");
         })
     };
-    let left = || fs::read_dir(dir.path()).unwrap().map(|entry| entry.unwrap().file_name()).collect::<Vec<_>>();
+    let left = || {
+        fs::read_dir(dir.path())
+            .unwrap()
+            .map(|entry| entry.unwrap().file_name())
+            .collect::<Vec<_>>()
+    };
     let mut killed = begin(&[]);
     let network = killed.ready()["network"].clone();
     killed.kill();
@@ -417,10 +498,14 @@ fn it_runs_in_a_container_and_leaves_nothing_behind() {
     assert!(left().is_empty(), "{:?}", left());
 
     let (code, text) = refused(&[SMALL, &["--disk-reserve-mib", "4000000000"]].concat(), &[]);
-    assert!(code == 1 && text.contains("MiB of free disk space") && text.contains("free some space"), "{text}");
+    assert!(
+        code == 1 && text.contains("MiB of free disk space") && text.contains("free some space"),
+        "{text}"
+    );
 }
 
-/// A small network that has paid, then was killed: its directory, and what it has to say when it is back.
+/// A small network that has paid, then was killed: its directory, and what it has to say when it is
+/// back.
 struct Kept {
     dir: tempfile::TempDir,
     paid: u64,
@@ -433,7 +518,8 @@ impl Kept {
         for run in 0..2 {
             let mut process = small(kept.dir.path());
             let net = Process::net(&process.ready());
-            net.endpoints[0].pay(&net.sign(&net.people[0], run, &net.people[1], 50), WaitFor::Snapshotted);
+            net.endpoints[0]
+                .pay(&net.sign(&net.people[0], run, &net.people[1], 50), WaitFor::Snapshotted);
             process.kill();
         }
         Kept { paid: 100, ..kept }
@@ -462,10 +548,16 @@ fn store_of_a_newer_version() {
     let file = kept.replica(1).join("store").join("VERSION");
     let text = fs::read_to_string(&file).unwrap();
     let (known, newer) = (FORMAT_VERSION, FORMAT_VERSION + 1);
-    fs::write(&file, text.replace(&format!("version {known}"), &format!("version {newer}"))).unwrap();
+    fs::write(&file, text.replace(&format!("version {known}"), &format!("version {newer}")))
+        .unwrap();
     let (code, error) = refused_on(kept.dir.path());
     assert_eq!(code, 1, "{error}");
-    assert!(error.contains(&format!("has format version {newer}, but this release reads version {known}")), "{error}");
+    assert!(
+        error.contains(&format!(
+            "has format version {newer}, but this release reads version {known}"
+        )),
+        "{error}"
+    );
     fs::write(&file, text).unwrap();
     kept.check();
 }
@@ -479,8 +571,8 @@ enum Damage {
     Delete,
 }
 
-/// Damages one file after another of one replica's stopped store: the start is refused, naming the store as corrupt. With the store
-/// as it was, everything is there again.
+/// Damages one file after another of one replica's stopped store: the start is refused, naming the
+/// store as corrupt. With the store as it was, everything is there again.
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn corrupted_store() {
@@ -493,7 +585,10 @@ fn corrupted_store() {
     let mut tried = 0;
     for name in ["VERSION", "db/CURRENT", "db/MANIFEST", "db/*.sst", "db/*.log"] {
         for damage in [Damage::Flip, Damage::Truncate, Damage::Empty, Damage::Delete] {
-            let file = matching(&store, name).first().cloned().unwrap_or_else(|| panic!("a store has {name}"));
+            let file = matching(&store, name)
+                .first()
+                .cloned()
+                .unwrap_or_else(|| panic!("a store has {name}"));
             let mut bytes = fs::read(&file).unwrap();
             let half = bytes.len() / 2;
             assert!(half > 0, "{} has content", file.display());
@@ -509,10 +604,16 @@ fn corrupted_store() {
             tried += 1;
             let named = store.parent().unwrap().to_str().unwrap();
             match start_or_refusal(kept.dir.path()) {
-                Err((1, text)) if text.contains("is damaged") && text.contains(&format!("delete {named} ")) => {}
-                // A log that ends early is what a power cut leaves: no damage to be seen. Peers say which records this replica
-                // has signed before it votes again, and it catches up.
-                Ok(()) if name == "db/*.log" && matches!(damage, Damage::Truncate | Damage::Empty) => kept.check(),
+                Err((1, text))
+                    if text.contains("is damaged")
+                        && text.contains(&format!("delete {named} ")) => {}
+                // A log that ends early is what a power cut leaves: no damage to be seen. Peers say
+                // which records this replica has signed before it votes again, and it catches up.
+                Ok(())
+                    if name == "db/*.log" && matches!(damage, Damage::Truncate | Damage::Empty) =>
+                {
+                    kept.check()
+                }
                 other => faults.push(format!("{damage:?} {name}: {other:?}")),
             }
             fs::remove_dir_all(&store).unwrap();
@@ -541,7 +642,9 @@ fn start_or_refusal(state: &Path) -> Result<(), (i32, String)> {
 
 /// Files of a store by the name's end or beginning, largest first.
 fn matching(store: &Path, name: &str) -> Vec<PathBuf> {
-    let (dir, pattern) = name.rsplit_once('/').map_or((store.to_owned(), name), |(dir, last)| (store.join(dir), last));
+    let (dir, pattern) = name
+        .rsplit_once('/')
+        .map_or((store.to_owned(), name), |(dir, last)| (store.join(dir), last));
     let mut found: Vec<PathBuf> = fs::read_dir(dir)
         .unwrap()
         .map(|entry| entry.unwrap().path())

@@ -14,11 +14,12 @@ fn power_losses_lose_nothing() {
     crash_cycles("power loss", &disk.dir(), crashes(5), rng, 1000, Some(&disk));
 }
 
-/// Syncs of a process among which the moments are spread: more than a new network makes until it takes payments.
+/// Syncs of a process among which the moments are spread: more than a new network makes until it
+/// takes payments.
 const SYNCS: usize = 150;
 
-/// The process dies in a sync that was chosen beforehand, by turns before it has done anything and when it is done. The first ones are those
-/// that make the stores.
+/// The process dies in a sync that was chosen beforehand, by turns before it has done anything and
+/// when it is done. The first ones are those that make the stores.
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn power_losses_around_chosen_syncs_lose_nothing() {
@@ -27,7 +28,8 @@ fn power_losses_around_chosen_syncs_lose_nothing() {
     let (disk, count, more) = (Disk::new(), crashes(6), ["--shards", "1", "--epoch-ms", "250"]);
     let mut known: Option<(Net, Load)> = None;
     for number in 0.. {
-        // On a slow machine, the process may die each time before anybody has paid. Then later syncs follow.
+        // On a slow machine, the process may die each time before anybody has paid. Then later
+        // syncs follow.
         if number >= count && known.as_ref().is_some_and(|(_, load)| load.finals() > 0) {
             break;
         }
@@ -43,7 +45,9 @@ fn power_losses_around_chosen_syncs_lose_nothing() {
             (Ok(_), None) => process.ended(LONG).0,
             (Ok(line), Some((net, load))) => {
                 // It may die at any moment, so nothing is asked of it that has to be answered.
-                load.run(&Net { endpoints: Process::endpoints(&line), ..net.clone() }, 2, || process.ended(LONG).0)
+                load.run(&Net { endpoints: Process::endpoints(&line), ..net.clone() }, 2, || {
+                    process.ended(LONG).0
+                })
             }
         };
         assert_eq!(status.signal(), Some(9), "{side} {sync}: {status}: {}", process.errors());
@@ -52,7 +56,8 @@ fn power_losses_around_chosen_syncs_lose_nothing() {
         let mut process = Process::on(&disk.dir(), &more, |command| disk.attach(command));
         let net = Process::net(&process.ready());
         net.wait_ready();
-        let (_, load) = known.get_or_insert_with(|| (net.clone(), Load::new(&net, Rng(rng.next()))));
+        let (_, load) =
+            known.get_or_insert_with(|| (net.clone(), Load::new(&net, Rng(rng.next()))));
         load.check_all(&net);
         println!("{side} {sync}: {} final payments, all there", load.finals());
         process.kill();

@@ -1,5 +1,5 @@
-//! Kills the whole network with `kill -9` at random moments and restarts it from the same state, eight times or as
-//! often as `scripts/test crash` demands.
+//! Kills the whole network with `kill -9` at random moments and restarts it from the same state,
+//! eight times or as often as `scripts/test crash` demands.
 
 use crate::support::load::{crash_cycles, crashes};
 use crate::support::net::{Rng, seed, turn};

@@ -20,11 +20,21 @@ fn names(query: &str) -> Vec<&str> {
 
 /// A query may only speak of metrics that are served, and of labels that they have.
 fn check_query(query: &str) {
-    const GRAMMAR: [&str; 9] =
-        ["rate", "increase", "sum", "by", "abs", "or", "histogram_quantile", "min_over_time", "instance"];
+    const GRAMMAR: [&str; 9] = [
+        "rate",
+        "increase",
+        "sum",
+        "by",
+        "abs",
+        "or",
+        "histogram_quantile",
+        "min_over_time",
+        "instance",
+    ];
     // What stands in quotes is a value.
     let bare: String = query.split('"').step_by(2).collect::<String>().replace("_bucket", "");
-    let metrics: Vec<_> = METRICS.iter().filter(|metric| names(&bare).contains(&metric.name)).collect();
+    let metrics: Vec<_> =
+        METRICS.iter().filter(|metric| names(&bare).contains(&metric.name)).collect();
     assert!(!metrics.is_empty(), "no metric of ours in {query}");
     for name in names(&bare) {
         let known = metrics.iter().any(|metric| metric.name == name || metric.label == Some(name));
@@ -42,20 +52,39 @@ fn the_dashboard_asks_for_metrics_that_are_served() {
         assert!(!targets.is_empty(), "{panel}");
         targets.iter().for_each(|target| check_query(target["expr"].as_str().unwrap()));
     }
-    let wrong = std::panic::catch_unwind(|| check_query("rate(smt_payments_total{kind=\"final\"}[1m])"));
+    let wrong =
+        std::panic::catch_unwind(|| check_query("rate(smt_payments_total{kind=\"final\"}[1m])"));
     assert!(wrong.is_err(), "a label of another metric is found");
 }
 
 #[test]
 fn the_guide_has_the_table_of_metrics_and_no_word_that_the_program_does_not_know() {
     let table = metrics::markdown();
-    assert!(file("docs/reference/metrics.md").contains(&table), "renew the table in metrics.md:\n{table}");
-    let pages =
-        ["network", "deployment", "monitoring", "storage", "seats", "upgrades", "proof-keys", "runbooks", "restart"];
+    assert!(
+        file("docs/reference/metrics.md").contains(&table),
+        "renew the table in metrics.md:\n{table}"
+    );
+    let pages = [
+        "network",
+        "deployment",
+        "monitoring",
+        "storage",
+        "seats",
+        "upgrades",
+        "proof-keys",
+        "runbooks",
+        "restart",
+    ];
     let guide = pages.map(|page| file(&format!("docs/operate/{page}.md"))).concat();
-    let known: BTreeSet<&str> =
-        METRICS.iter().map(|metric| metric.name).chain(METHODS.iter().map(|method| method.name)).collect();
-    for name in names(&guide).into_iter().filter(|name| name.starts_with("smt_") || name.starts_with("admin_")) {
+    let known: BTreeSet<&str> = METRICS
+        .iter()
+        .map(|metric| metric.name)
+        .chain(METHODS.iter().map(|method| method.name))
+        .collect();
+    for name in names(&guide)
+        .into_iter()
+        .filter(|name| name.starts_with("smt_") || name.starts_with("admin_"))
+    {
         // The crate's name, in log filters; and what a group of names begins with.
         let is_known = known.contains(name) || name == "smt_node";
         let is_start = name.ends_with('_') && known.iter().any(|known| known.starts_with(name));
@@ -72,12 +101,16 @@ fn each_alert_asks_for_metrics_that_are_served_and_has_a_runbook() {
     let alerts: Vec<&str> = rules.split("- alert: ").skip(1).collect();
     assert!(alerts.len() > 8, "{alerts:?}");
     for alert in alerts {
-        let field = |name: &str| alert.lines().find_map(|line| line.trim().strip_prefix(name)).unwrap();
+        let field =
+            |name: &str| alert.lines().find_map(|line| line.trim().strip_prefix(name)).unwrap();
         let name = alert.lines().next().unwrap();
         if !field("expr: ").starts_with("up{") {
             check_query(field("expr: "));
         }
-        assert!(sections[field("runbook: operate/runbooks.html#")].contains(&format!("`{name}`")), "{name}");
+        assert!(
+            sections[field("runbook: operate/runbooks.html#")].contains(&format!("`{name}`")),
+            "{name}"
+        );
     }
 }
 
@@ -86,7 +119,13 @@ fn settings(arguments: &[String], environment: &BTreeMap<String, String>) -> Str
     let (run, flags) = arguments.split_first().unwrap();
     assert_eq!(run, "run");
     let mut command = Command::new(PROGRAM);
-    let output = command.args(["config", "show"]).args(flags).env_clear().envs(environment).output().unwrap();
+    let output = command
+        .args(["config", "show"])
+        .args(flags)
+        .env_clear()
+        .envs(environment)
+        .output()
+        .unwrap();
     assert!(output.status.success(), "{flags:?}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap()
 }
@@ -105,11 +144,14 @@ fn the_unit_starts_a_replica_with_flags_that_exist() {
             }
         }
     }
-    let start: Vec<String> = values[&("Service", "ExecStart")].split(' ').map(str::to_owned).collect();
+    let start: Vec<String> =
+        values[&("Service", "ExecStart")].split(' ').map(str::to_owned).collect();
     assert!(start[0].ends_with("/smt-node"));
     let settings = settings(&start[1..], &BTreeMap::new());
     let state = values[&("Service", "StateDirectory")];
-    for line in [format!("state = \"/var/lib/{state}\""), "keys = \"/etc/smt/keys/0-1.key\"".to_owned()] {
+    for line in
+        [format!("state = \"/var/lib/{state}\""), "keys = \"/etc/smt/keys/0-1.key\"".to_owned()]
+    {
         assert!(settings.lines().any(|other| other == line), "{line} is not in {settings}");
     }
     let patience: u64 = values[&("Service", "TimeoutStopSec")].parse().unwrap();
@@ -119,11 +161,15 @@ fn the_unit_starts_a_replica_with_flags_that_exist() {
 /// A start that permits itself would also do so when its volume is missing.
 #[test]
 fn no_deployment_permits_a_first_start_by_itself() {
-    let templates = ["_helpers.tpl", "_node.tpl", "replicas.yaml"].map(|name| format!("helm/templates/{name}"));
+    let templates =
+        ["_helpers.tpl", "_node.tpl", "replicas.yaml"].map(|name| format!("helm/templates/{name}"));
     let others = ["smt-node@.service", "compose.yml", "compose.tls.yml", "Dockerfile"];
     for name in templates.iter().map(String::as_str).chain(others) {
         let text = file(&format!("node/deploy/{name}"));
-        assert!(text.lines().all(|line| line.starts_with('#') || !line.contains("first-start")), "{name}");
+        assert!(
+            text.lines().all(|line| line.starts_with('#') || !line.contains("first-start")),
+            "{name}"
+        );
     }
     let values: Value = serde_saphyr::from_str(&file("node/deploy/helm/values.yaml")).unwrap();
     assert!(texts(&values["replicas"]["firstStart"]).is_empty());
@@ -145,7 +191,8 @@ fn containers_of_the_compose_file_share_only_the_public_volume() {
         // Its last command starts the node.
         let script = texts(&service["command"]).remove(0);
         let start = script.split_once("exec smt-node ").unwrap().1;
-        let start: Vec<String> = start.split_whitespace().filter(|word| *word != "\\").map(str::to_owned).collect();
+        let start: Vec<String> =
+            start.split_whitespace().filter(|word| *word != "\\").map(str::to_owned).collect();
         let settings = settings(&start, &BTreeMap::new());
         let keys: Vec<&str> = settings.lines().filter(|line| line.ends_with(".key\"")).collect();
         assert!(matches!(keys[..], [key] if key.contains(" = \"/state/")), "{name}: {keys:?}");

@@ -1,4 +1,5 @@
-//! Absent state is not a first start: a replica votes from a new store only with its operator's permission.
+//! Absent state is not a first start: a replica votes from a new store only with its operator's
+//! permission.
 
 use crate::support::join::{BALANCE, Home, Network, Running, SEED, pay};
 use crate::support::net::{Process, turn};
@@ -10,7 +11,8 @@ use std::path::Path;
 /// The names in a directory, sorted.
 fn names(dir: &Path) -> Vec<String> {
     let entries = fs::read_dir(dir).unwrap();
-    let mut names: Vec<String> = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+    let mut names: Vec<String> =
+        entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
     names.sort();
     names
 }
@@ -22,7 +24,12 @@ fn a_replica_without_a_store_starts_only_once_and_only_with_permission() {
     let nodes = home.nodes();
     let (first, state) = (nodes[0], home.state(nodes[0]));
     let refused = || {
-        let advice = ["there is no store in", "mount its volume", "seat request", "init --first-start --state"];
+        let advice = [
+            "there is no store in",
+            "mount its volume",
+            "seat request",
+            "init --first-start --state",
+        ];
         Process::spawn(home.replica(first, "--rpc 127.0.0.1:0")).refused(&advice);
     };
     refused();
@@ -63,7 +70,9 @@ fn a_development_network_does_not_vote_from_stores_that_were_deleted() {
     let _turn = turn();
     let dir = tempfile::tempdir().unwrap();
     let start = || Process::on(dir.path(), &["--shards", "1", "--epoch-ms", "250"], |_| {});
-    let delete = |replica: u8| fs::remove_dir_all(dir.path().join(format!("shard-root-replica-{replica}"))).unwrap();
+    let delete = |replica: u8| {
+        fs::remove_dir_all(dir.path().join(format!("shard-root-replica-{replica}"))).unwrap()
+    };
     let mut process = start();
     process.ready();
     process.kill();

@@ -1,5 +1,5 @@
-//! `smt-node genesis operator`, `build` and `show`, and nodes that start days apart. The rules for the files have their tests in
-//! `smt-genesis`.
+//! `smt-node genesis operator`, `build` and `show`, and nodes that start days apart. The rules for
+//! the files have their tests in `smt-genesis`.
 
 use crate::support::join::{BALANCE, Home, Network, Running, SEED};
 use crate::support::net::{Net, Person, Process, node, turn};
@@ -30,7 +30,13 @@ fn the_commands_explain_a_network_and_refuse_what_does_not_fit() {
     let built = output(&mut home.describe(&funded(ShardAddress::ROOT))).unwrap();
     let hash = built.lines().next().unwrap().strip_prefix("genesis  ").unwrap();
     for text in [&built, &run("genesis show net")] {
-        let said = [hash, "network of value", "bob-1.key", "No operator can stop", "ada, bob and eve could each fork"];
+        let said = [
+            hash,
+            "network of value",
+            "bob-1.key",
+            "No operator can stop",
+            "ada, bob and eve could each fork",
+        ];
         assert!(said.iter().all(|words| text.contains(words)), "{text}");
         assert!(text.contains("no dishonest replica") && text.contains("`replicas = 4`"), "{text}");
     }
@@ -51,23 +57,38 @@ fn the_commands_explain_a_network_and_refuse_what_does_not_fit() {
     fs::write(home.path("bob.operator"), good.replace("127.0.0.1", "127.0.0.2")).unwrap();
     refused("genesis build net.toml --out other", &["bob.operator has been changed"]);
     fs::copy(home.path("ada.operator"), home.path("bob.operator")).unwrap();
-    refused("genesis build net.toml --out other", &["the key", "is used twice", "ada.operator", "bob.operator"]);
+    refused(
+        "genesis build net.toml --out other",
+        &["the key", "is used twice", "ada.operator", "bob.operator"],
+    );
 
-    // The coordinator replaces Bob's whole file. Bob finds out, at the latest when he starts his replica.
+    // The coordinator replaces Bob's whole file. Bob finds out, at the latest when he starts his
+    // replica.
     run("genesis operator bob --address 192.0.2.1:9400 --out forged");
     fs::copy(home.path("forged/bob.operator"), home.path("bob.operator")).unwrap();
-    refused(&format!("genesis build net.toml --out other --genesis-hash {hash}"), &[hash, "Compare the fingerprints"]);
+    refused(
+        &format!("genesis build net.toml --out other --genesis-hash {hash}"),
+        &[hash, "Compare the fingerprints"],
+    );
     assert!(!home.path("other").exists());
     refused("genesis build net.toml --out net", &["genesis.bin already exists with other content"]);
-    assert!(run("genesis build net.toml --out other").contains("cannot reach the 2 replicas with a loopback"));
-    refused("run --genesis other/genesis.bin --keys keys/bob-1.key --state state", &["bob-1.key have no seat"]);
+    assert!(
+        run("genesis build net.toml --out other")
+            .contains("cannot reach the 2 replicas with a loopback")
+    );
+    refused(
+        "run --genesis other/genesis.bin --keys keys/bob-1.key --state state",
+        &["bob-1.key have no seat"],
+    );
 
     run("genesis operator zoe --address zoe.example:9400 --seats 3");
     let description = fs::read_to_string(home.path("net.toml")).unwrap();
-    fs::write(home.path("net.toml"), description.replace("\"bob.operator\", \"eve", "\"zoe")).unwrap();
+    fs::write(home.path("net.toml"), description.replace("\"bob.operator\", \"eve", "\"zoe"))
+        .unwrap();
     let lopsided = run("genesis build net.toml --out lopsided");
     assert!(
-        lopsided.contains("zoe could stop shard root alone") && lopsided.contains("no seat for zoe-3.key"),
+        lopsided.contains("zoe could stop shard root alone")
+            && lopsided.contains("no seat for zoe-3.key"),
         "{lopsided}"
     );
 }
@@ -79,8 +100,8 @@ fn replicas_and_whole_shards_start_days_apart() {
     let home = Home::empty("3", 3);
     let [early, late] = [0, 1].map(|index| ShardAddress::new(1, index).unwrap());
     home.found(&funded(early));
-    let [payer, payee] =
-        [early, late].map(|shard| Person { prefix: Hrp::Main, ..Person::new(load_account(SEED, shard, 0), 1) });
+    let [payer, payee] = [early, late]
+        .map(|shard| Person { prefix: Hrp::Main, ..Person::new(load_account(SEED, shard, 0), 1) });
 
     // Three days ago, one shard had a quorum, one a single replica, and one none.
     let clock = preload::compile("wrongclock");
@@ -89,7 +110,8 @@ fn replicas_and_whole_shards_start_days_apart() {
         command.env("LD_PRELOAD", &clock).env("WRONGCLOCK_S", (-3 * 86_400).to_string());
         (node, Running::start(command))
     };
-    let first = Network { running: [node(early, 1), node(early, 2), node(late, 0)].map(start).into() };
+    let first =
+        Network { running: [node(early, 1), node(early, 2), node(late, 0)].map(start).into() };
     let net = Net::attach(first.endpoints().drain(..2).collect(), Vec::new(), 0);
     net.wait_ready();
     let signed = net.sign(&payer, 0, &payee, 5);

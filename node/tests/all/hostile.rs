@@ -1,10 +1,12 @@
-//! A hostile replica with a valid identity: whatever it sends, the others keep running and paying, report it and
-//! disconnect it.
+//! A hostile replica with a valid identity: whatever it sends, the others keep running and paying,
+//! report it and disconnect it.
 //!
 //! `gossip/src` has the tests for unknown peers and invalid framing.
 
 use crate::support::join::{BALANCE, Home, Network, Running, SEED};
-use crate::support::net::{Endpoint, LONG, Net, Person, Process, Rng, eventually, node, seed, smt, turn};
+use crate::support::net::{
+    Endpoint, LONG, Net, Person, Process, Rng, eventually, node, seed, smt, turn,
+};
 use crate::support::prover::{Prover, Reader, wait_proven};
 use crate::support::times::Times;
 use serde_json::{Value, json};
@@ -15,7 +17,8 @@ use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::{load_account, network_of};
 use smt_gossip::{
-    Bytes, MESSAGE_BYTES_MAX, PeerAddr, PeerId, SwarmConfig, SwarmEvent, SwarmHandle, keypair_from_seed, spawn,
+    Bytes, MESSAGE_BYTES_MAX, PeerAddr, PeerId, SwarmConfig, SwarmEvent, SwarmHandle,
+    keypair_from_seed, spawn,
 };
 use smt_hierarchy as hierarchy;
 use smt_node::prove::source::{at_epoch, header};
@@ -31,8 +34,9 @@ use smt_types::header::CertifiedHeader;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::vote::Applied;
 use smt_types::{
-    Amount, Batch, BatchNumber, Bitmap, Bounded, Canonical, Committee, DenseTime, Digest, Epoch, Lamport, NetworkId,
-    ReplicaIndex, ShardAddress, Signature, SignedPayment, Signer as _, SnapshotHeader, View,
+    Amount, Batch, BatchNumber, Bitmap, Bounded, Canonical, Committee, DenseTime, Digest, Epoch,
+    Lamport, NetworkId, ReplicaIndex, ShardAddress, Signature, SignedPayment, Signer as _,
+    SnapshotHeader, View,
 };
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -53,13 +57,19 @@ struct Attacker {
 
 impl Attacker {
     async fn start(home: &Home, me: NodeId, victims: &[PeerAddr]) -> Attacker {
-        let (network, genesis_hash) = network_of(&read_genesis(&home.path("net/genesis.bin")).unwrap()).unwrap();
+        let (network, genesis_hash) =
+            network_of(&read_genesis(&home.path("net/genesis.bin")).unwrap()).unwrap();
         let secrets = ReplicaSecrets::development(SEED, me);
         let keypair = keypair_from_seed(&mut secrets.identity_seed()).unwrap();
         let (id, committee) = (network.id, network.committee(me.shard).unwrap().clone());
         let network = Arc::new(network);
-        let door =
-            Authenticator::new(me, Box::new(secrets.clone()), genesis_hash, network, Arc::new(PeerBook::default()));
+        let door = Authenticator::new(
+            me,
+            Box::new(secrets.clone()),
+            genesis_hash,
+            network,
+            Arc::new(PeerBook::default()),
+        );
         let config = SwarmConfig::loopback(keypair, tag(id, genesis_hash), Arc::new(door), &[]);
         let (swarm, mut events) = spawn(config).await.unwrap();
         victims.iter().for_each(|victim| swarm.add_peer(victim.clone()));
@@ -69,22 +79,36 @@ impl Attacker {
         }
         let header_lie = Arc::new(Mutex::new(None::<Value>));
         let next_lie = header_lie.clone();
-        // It hears everything. Asked how far it is, it says that it is far ahead, and shows nothing.
+        // It hears everything. Asked how far it is, it says that it is far ahead, and shows
+        // nothing.
         tokio::spawn(async move {
             while let Some(event) = events.recv().await {
                 if let SwarmEvent::Request { reply, body, .. } = event {
                     if let Some(calls) = forwarded::decode_request(&body) {
                         let answer = |call: &forwarded::Call| {
-                            let lie = next_lie.lock().unwrap().take_if(|_| call.method == GetSnapshot::NAME);
+                            let lie = next_lie
+                                .lock()
+                                .unwrap()
+                                .take_if(|_| call.method == GetSnapshot::NAME);
                             let outcome = lie.unwrap_or(json!("nonsense")).to_string().into_bytes();
-                            forwarded::Answer { id: call.id, outcome, is_behind: false, spent_us: 0 }
+                            forwarded::Answer {
+                                id: call.id,
+                                outcome,
+                                is_behind: false,
+                                spent_us: 0,
+                            }
                         };
-                        reply.send(calls.iter().map(answer).collect::<Vec<_>>().to_bytes().into()).ok();
+                        reply
+                            .send(calls.iter().map(answer).collect::<Vec<_>>().to_bytes().into())
+                            .ok();
                         continue;
                     }
                     let far = Epoch(1 << 40);
-                    let lie =
-                        sync::Answer::Standing(sync::Standing { decided: far, oldest: Epoch(0), held: Some(far) });
+                    let lie = sync::Answer::Standing(sync::Standing {
+                        decided: far,
+                        oldest: Epoch(0),
+                        held: Some(far),
+                    });
                     reply.send(Bytes::from(lie.to_bytes())).ok();
                 }
             }
@@ -111,7 +135,12 @@ impl Attacker {
             root: smt_types::batch::root(&[payment.leaf()]),
             count: 1,
             lamport: Lamport(1),
-            dense: DenseTime { time_us, shard: self.me.shard.index(), replica: self.me.replica.0, counter: 0 },
+            dense: DenseTime {
+                time_us,
+                shard: self.me.shard.index(),
+                replica: self.me.replica.0,
+                counter: 0,
+            },
         };
         let signature = self.secrets.sign(&header.digest());
         Batch { header, signature, payments: Bounded::new(vec![payment]).unwrap() }
@@ -119,7 +148,8 @@ impl Attacker {
 
     /// Signed records with the worst value that one of their fields can have.
     fn extremes(&self, round: u64) -> Vec<Message> {
-        let (committee, replica, signature) = (self.committee.digest(), self.me.replica, Signature([0; 64]));
+        let (committee, replica, signature) =
+            (self.committee.digest(), self.me.replica, Signature([0; 64]));
         let far = Epoch(1 << 40);
         let mut vote = CutVote {
             committee,
@@ -131,11 +161,24 @@ impl Attacker {
             signature,
         };
         vote.signature = self.secrets.sign(&vote.digest());
-        let mut change = ViewChange { committee, epoch: far, view: View(u32::MAX), prepared: None, replica, signature };
+        let mut change = ViewChange {
+            committee,
+            epoch: far,
+            view: View(u32::MAX),
+            prepared: None,
+            replica,
+            signature,
+        };
         change.signature = self.secrets.sign(&change.digest());
         let bits = Bitmap::from_fn(1, |_| true);
-        let mut applied =
-            Applied { committee, header: Digest([round as u8; 32]), replica, bits, open_epoch: far, signature };
+        let mut applied = Applied {
+            committee,
+            header: Digest([round as u8; 32]),
+            replica,
+            bits,
+            open_epoch: far,
+            signature,
+        };
         applied.signature = self.secrets.sign(&applied.digest());
         vec![
             Message::CutVote(Box::new(vote)),
@@ -156,19 +199,34 @@ fn a_replica_that_serves_an_old_header_or_none_does_not_hold_its_shard_back() {
     let net = network.net();
     let old = eventually("a first header", LONG, || net.at(honest).snapshot(liar.shard, Some(1)));
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let attacker = runtime.block_on(Attacker::start(&home, liar, &[network.running[&asker].peer.parse().unwrap()]));
+    let attacker = runtime.block_on(Attacker::start(
+        &home,
+        liar,
+        &[network.running[&asker].peer.parse().unwrap()],
+    ));
     let mut forged = old.clone();
     forged.epoch = Decimal(u64::MAX);
     let error = |kind| json!({ "Err": RpcError::new(kind, "a lie") });
-    for lie in [json!({ "Ok": old }), json!({ "Ok": forged }), error(ErrorKind::NotYet), error(ErrorKind::Pruned)] {
+    for lie in [
+        json!({ "Ok": old }),
+        json!({ "Ok": forged }),
+        error(ErrorKind::NotYet),
+        error(ErrorKind::Pruned),
+    ] {
         eventually(&format!("the round's header in spite of {lie}"), LONG, || {
             let round = Some(Decimal(net.at(asker).cut(None)?.round.0 - 5));
             let query = SnapshotQuery { shard: liar.shard.into(), epoch: None, round };
             let wanted = net.at(honest).client.call::<GetSnapshot>(&query)?.epoch;
             *attacker.header_lie.lock().unwrap() = Some(lie.clone());
             let served = net.at(asker).client.call::<GetSnapshot>(&query)?.epoch;
-            anyhow::ensure!(attacker.header_lie.lock().unwrap().is_none(), "the liar was not asked");
-            anyhow::ensure!(served == wanted && served.0 > 1, "epoch {served}, and an honest replica has {wanted}");
+            anyhow::ensure!(
+                attacker.header_lie.lock().unwrap().is_none(),
+                "the liar was not asked"
+            );
+            anyhow::ensure!(
+                served == wanted && served.0 > 1,
+                "epoch {served}, and an honest replica has {wanted}"
+            );
             Ok(())
         });
     }
@@ -186,7 +244,8 @@ fn timed_one_of_nine_that_claims_the_worst_holds_up_nobody() {
     pay_beside_a_liar(Times::Bounded);
 }
 
-/// A member of nine that answers every question with what does most harm, and claims the worst unasked.
+/// A member of nine that answers every question with what does most harm, and claims the worst
+/// unasked.
 fn pay_beside_a_liar(times: Times) {
     const LIAR: usize = 4;
     let _turn = turn();
@@ -198,7 +257,8 @@ fn pay_beside_a_liar(times: Times) {
     let net = Net::attach(endpoints.clone(), people, BALANCE);
     net.wait_ready();
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let victims: Vec<PeerAddr> = honest.running.values().map(|running| running.peer.parse().unwrap()).collect();
+    let victims: Vec<PeerAddr> =
+        honest.running.values().map(|running| running.peer.parse().unwrap()).collect();
     let attacker = runtime.block_on(Attacker::start(&home, nodes[LIAR], &victims));
 
     // Longer than the replicas take to ask each other how far they are.
@@ -210,7 +270,10 @@ fn pay_beside_a_liar(times: Times) {
                     return;
                 }
                 if lies.load(Ordering::Relaxed) {
-                    attacker.extremes(round).iter().for_each(|message| attacker.send(&message.to_bytes()));
+                    attacker
+                        .extremes(round)
+                        .iter()
+                        .for_each(|message| attacker.send(&message.to_bytes()));
                 }
                 std::thread::sleep(Duration::from_millis(20));
             }
@@ -225,7 +288,8 @@ fn pay_beside_a_liar(times: Times) {
                 for (payer, seq) in seqs.iter_mut().enumerate() {
                     let (net, endpoint) = (&net, &endpoints[payer]);
                     payers.spawn(move || {
-                        let [from, to] = [payer, payer + 4].map(|n| net.person(ShardAddress::ROOT, n));
+                        let [from, to] =
+                            [payer, payer + 4].map(|n| net.person(ShardAddress::ROOT, n));
                         while Instant::now() < until {
                             endpoint.pay(&net.sign(from, *seq, to, 1), WaitFor::Final);
                             *seq += 1;
@@ -236,7 +300,13 @@ fn pay_beside_a_liar(times: Times) {
             paid[phase % 2] += seqs.iter().sum::<u64>() - before;
             for endpoint in &endpoints {
                 let info = endpoint.info().unwrap();
-                assert_eq!(info.readiness, Readiness::Ready, "{}: {:?}", endpoint.node, info.readiness_reasons);
+                assert_eq!(
+                    info.readiness,
+                    Readiness::Ready,
+                    "{}: {:?}",
+                    endpoint.node,
+                    info.readiness_reasons
+                );
             }
         }
         stop.store(true, Ordering::Relaxed);
@@ -247,7 +317,9 @@ fn pay_beside_a_liar(times: Times) {
 
 /// A header that was really signed, with more money in it.
 fn richer(net: &Net, at: &Endpoint) -> (CertifiedHeader, CertifiedHeader) {
-    let old = eventually("a certified header", LONG, || header(&at.client, &at_epoch(net.shards()[0], Epoch(1))));
+    let old = eventually("a certified header", LONG, || {
+        header(&at.client, &at_epoch(net.shards()[0], Epoch(1)))
+    });
     let mut false_one = old.clone();
     false_one.header.supply = Amount(false_one.header.supply.0 + 1);
     (old, false_one)
@@ -256,16 +328,19 @@ fn richer(net: &Net, at: &Endpoint) -> (CertifiedHeader, CertifiedHeader) {
 #[test]
 fn a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named() {
     let _turn = turn();
-    let mut rng = Rng(seed("a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named", 5));
+    let mut rng =
+        Rng(seed("a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named", 5));
     let home = Home::new("1", SEED);
     let nodes = home.nodes();
     let honest = Network::among(&home, |node| *node != nodes[2], |_, _| {});
     let (net, endpoints) = (honest.net(), honest.endpoints());
-    let [alice, bob, carol, dave]: [Person; 4] = [0, 1, 2, 3].map(|n| net.person(ShardAddress::ROOT, n).clone());
+    let [alice, bob, carol, dave]: [Person; 4] =
+        [0, 1, 2, 3].map(|n| net.person(ShardAddress::ROOT, n).clone());
     let (old, false_header) = richer(&net, &endpoints[0]);
 
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let victims: Vec<PeerAddr> = honest.running.values().map(|running| running.peer.parse().unwrap()).collect();
+    let victims: Vec<PeerAddr> =
+        honest.running.values().map(|running| running.peer.parse().unwrap()).collect();
     let attacker = runtime.block_on(Attacker::start(&home, nodes[2], &victims));
     let stop = AtomicBool::new(false);
     std::thread::scope(|scope| {
@@ -318,7 +393,10 @@ fn a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named() {
         endpoint.expect_account(&alice, BALANCE - 12, 12);
         eventually(&format!("{} names the attacker", endpoint.node), LONG, || {
             let records = endpoint.accused().map_err(|error| error.to_string())?;
-            assert!(records.iter().all(|replica| *replica == 2), "nobody else is accused: {records:?}");
+            assert!(
+                records.iter().all(|replica| *replica == 2),
+                "nobody else is accused: {records:?}"
+            );
             if records.is_empty() { Err("nobody is named".to_owned()) } else { Ok(()) }
         });
     }
@@ -329,7 +407,8 @@ fn a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named() {
     }
 }
 
-/// The gate finds this evidence, not the core. The replica is alone, so it cannot have the evidence from a peer.
+/// The gate finds this evidence, not the core. The replica is alone, so it cannot have the evidence
+/// from a peer.
 #[test]
 fn a_gateway_that_batches_a_false_signature_is_named() {
     let _turn = turn();
@@ -339,11 +418,13 @@ fn a_gateway_that_batches_a_false_signature_is_named() {
     let endpoint = Endpoint::new(nodes[0], running.rpc.clone());
     let people = (0..2).map(|n| load_account(SEED, ShardAddress::ROOT, n)).collect();
     let net = Net::attach(vec![endpoint.clone()], people, BALANCE);
-    let mut forged = net.sign(net.person(ShardAddress::ROOT, 0), 0, net.person(ShardAddress::ROOT, 1), 1);
+    let mut forged =
+        net.sign(net.person(ShardAddress::ROOT, 0), 0, net.person(ShardAddress::ROOT, 1), 1);
     forged.signature.0[0] ^= 1;
 
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let attacker = runtime.block_on(Attacker::start(&home, nodes[2], &[running.peer.parse().unwrap()]));
+    let attacker =
+        runtime.block_on(Attacker::start(&home, nodes[2], &[running.peer.parse().unwrap()]));
     attacker.send(&Message::Batch(Box::new(attacker.batch(0, forged)), None).to_bytes());
     eventually("the gateway is named", LONG, || {
         let named = endpoint.accused().map_err(|error| error.to_string())?;
@@ -351,7 +432,8 @@ fn a_gateway_that_batches_a_false_signature_is_named() {
     });
 }
 
-/// A member of four that signs two histories for its committee, and serves a forged header to provers.
+/// A member of four that signs two histories for its committee, and serves a forged header to
+/// provers.
 struct Liar {
     attacker: Attacker,
     /// An honest member of its shard, from which it learns the epoch.
@@ -364,10 +446,18 @@ struct Liar {
 
 impl Liar {
     /// Connects to its committee and to the prover's endpoint, `asker`.
-    async fn start(home: &Home, network: &Network, me: NodeId, asker: NodeId, template: Snapshot) -> Liar {
-        let mut peers: Vec<NodeId> = network.running.keys().copied().filter(|peer| peer.shard == me.shard).collect();
+    async fn start(
+        home: &Home,
+        network: &Network,
+        me: NodeId,
+        asker: NodeId,
+        template: Snapshot,
+    ) -> Liar {
+        let mut peers: Vec<NodeId> =
+            network.running.keys().copied().filter(|peer| peer.shard == me.shard).collect();
         peers.extend((asker.shard != me.shard).then_some(asker));
-        let addresses: Vec<PeerAddr> = peers.iter().map(|peer| network.running[peer].peer.parse().unwrap()).collect();
+        let addresses: Vec<PeerAddr> =
+            peers.iter().map(|peer| network.running[peer].peer.parse().unwrap()).collect();
         let mut attacker = Attacker::start(home, me, &addresses).await;
         // Its votes are for its committee alone.
         attacker.victims.truncate(3);
@@ -380,7 +470,8 @@ impl Liar {
         SnapshotHeader { epoch, supply: Amount(header.supply.0 + u64::from(gain)), ..header }
     }
 
-    /// Signs two headers of this epoch, and votes for two cuts in both phases. All these signatures are valid.
+    /// Signs two headers of this epoch, and votes for two cuts in both phases. All these signatures
+    /// are valid.
     fn sign_twice(&self, epoch: Epoch) {
         let Attacker { me, secrets, committee, .. } = &self.attacker;
         for variant in [1, 2] {
@@ -403,7 +494,8 @@ impl Liar {
         }
     }
 
-    /// A header that is later than any true one, and that it has signed in the names of a whole quorum.
+    /// A header that is later than any true one, and that it has signed in the names of a whole
+    /// quorum.
     fn forged_snapshot(&self) -> Snapshot {
         let header = self.richer_header(Epoch(1 << 20), 1);
         let signature = |replica| {
@@ -441,7 +533,8 @@ impl Liar {
         }
     }
 
-    /// Waits until each honest member of its shard has evidence of both its lies, and checks that nobody else is accused.
+    /// Waits until each honest member of its shard has evidence of both its lies, and checks that
+    /// nobody else is accused.
     fn wait_convicted(&self, net: &Net) {
         let me = self.attacker.me;
         for endpoint in net.of(me.shard) {
@@ -449,7 +542,10 @@ impl Liar {
                 let records = endpoint.client.call::<GetEvidence>(&Empty {})?.records;
                 assert!(records.iter().all(|record| record.replica == me.replica.0), "{records:?}");
                 for kind in ["two_headers", "two_cut_votes"] {
-                    anyhow::ensure!(records.iter().any(|record| record.kind == kind), "it has no evidence of {kind}");
+                    anyhow::ensure!(
+                        records.iter().any(|record| record.kind == kind),
+                        "it has no evidence of {kind}"
+                    );
                 }
                 anyhow::Ok(())
             });
@@ -463,25 +559,28 @@ fn three_shards_of_four_with_a_liar_in_each_are_proven() {
     prove_among_liars(|prover, _| drop(prover.prove_until(0, 0)));
 }
 
-/// The same with `smt-node prove` and the compiled circuit, instead of a proof from the secrets of the development key.
+/// The same with `smt-node prove` and the compiled circuit, instead of a proof from the secrets of
+/// the development key.
 #[test]
 #[ignore = "needs compiled circuits: scripts/test byzantine"]
 fn real_prover_proves_three_shards_of_four_with_a_liar_in_each() {
     let circuits = std::env::var("SMT_CIRCUITS").expect("SMT_CIRCUITS names the compiled circuits");
     prove_among_liars(|_, url| {
-        let mut prover = Process::spawn(smt(&["prove", "--count", "1", "--rpc", url, "--circuits", &circuits]));
+        let mut prover =
+            Process::spawn(smt(&["prove", "--count", "1", "--rpc", url, "--circuits", &circuits]));
         let ended = prover.wait(10 * LONG);
         assert!(ended.is_ok_and(|status| status.success()), "{}", prover.errors());
     });
 }
 
-/// Pays from each shard to the next while a member of each lies. Then `prove` makes one proof through the endpoint at this URL, and a light
-/// client has to find the new balances under it.
+/// Pays from each shard to the next while a member of each lies. Then `prove` makes one proof
+/// through the endpoint at this URL, and a light client has to find the new balances under it.
 fn prove_among_liars(prove: impl FnOnce(&Prover, &str)) {
     let _turn = turn();
     let home = Home::made("3", 4, SEED, 1_000, "");
     let shards: Vec<ShardAddress> = ShardAddress::all(1).collect();
-    // A node first asks the replica of its own index, so the prover's endpoint meets the liars of both other shards.
+    // A node first asks the replica of its own index, so the prover's endpoint meets the liars of
+    // both other shards.
     let asker = node(shards[0], 0);
     let seats = [node(shards[0], 3), node(shards[1], 0), node(shards[2], 0)];
     let network = Network::among(
@@ -519,7 +618,8 @@ fn prove_among_liars(prove: impl FnOnce(&Prover, &str)) {
 
         let prover = Prover::at(net.at(asker));
         for liar in &liars {
-            let (shard, credited) = (liar.peer.node.shard, Epoch(liar.peer.info().unwrap().epoch.0 + 1));
+            let (shard, credited) =
+                (liar.peer.node.shard, Epoch(liar.peer.info().unwrap().epoch.0 + 1));
             eventually("a round after the credits", LONG, || {
                 let newest = prover.source.header(shard, prover.source.round()?)?;
                 anyhow::ensure!(
@@ -531,7 +631,8 @@ fn prove_among_liars(prove: impl FnOnce(&Prover, &str)) {
             // A prover that may rest asks this too, and the liar answers with nonsense.
             prover.source.parts(shard, credited).unwrap();
         }
-        // The prover's endpoint has the headers of its own shard, so it asks only the other two liars.
+        // The prover's endpoint has the headers of its own shard, so it asks only the other two
+        // liars.
         let has_forgery = |liar: &Liar| liar.attacker.header_lie.lock().unwrap().is_some();
         eventually("the liars wait for the prover", LONG, || {
             liars.iter().all(has_forgery).then_some(()).ok_or("not yet")
@@ -539,9 +640,15 @@ fn prove_among_liars(prove: impl FnOnce(&Prover, &str)) {
         let before = liars.each_ref().map(|liar| liar.forgeries.load(Ordering::Relaxed));
         prove(&prover, net.at(asker).client.url());
         for (liar, before) in liars.iter().zip(before).skip(1) {
-            eventually(&format!("{} has served the prover a forgery", liar.attacker.me), LONG, || {
-                (liar.forgeries.load(Ordering::Relaxed) > before).then_some(()).ok_or("it was not asked")
-            });
+            eventually(
+                &format!("{} has served the prover a forgery", liar.attacker.me),
+                LONG,
+                || {
+                    (liar.forgeries.load(Ordering::Relaxed) > before)
+                        .then_some(())
+                        .ok_or("it was not asked")
+                },
+            );
         }
 
         let proof = prover.source.proof(ShardAddress::ROOT, 0).unwrap().unwrap();
@@ -549,7 +656,10 @@ fn prove_among_liars(prove: impl FnOnce(&Prover, &str)) {
         let reader = Reader::new(&prover);
         for payee in payees {
             let file = format!("account-{}", payee.shard);
-            reader.fetch(net.of(payee.shard).next().unwrap(), &format!("--account {} --out {file}", payee.text()));
+            reader.fetch(
+                net.of(payee.shard).next().unwrap(),
+                &format!("--account {} --out {file}", payee.text()),
+            );
             let shown = reader.check(&format!("verify {file}")).unwrap();
             assert_eq!(shown["account"]["balance"], (BALANCE + 5).to_string());
         }

@@ -1,4 +1,5 @@
-//! The program as a release installs it: called through a link, without a checkout, and without any other program on the path.
+//! The program as a release installs it: called through a link, without a checkout, and without any
+//! other program on the path.
 use crate::support::net::{LONG, PROGRAM};
 use clap::ValueEnum as _;
 use serde_json::Value;
@@ -23,7 +24,8 @@ impl Machine {
         for folder in ["a prefix/bin", CIRCUITS, "path"] {
             fs::create_dir_all(machine.path(folder)).unwrap();
         }
-        fs::hard_link(fs::canonicalize(PROGRAM).unwrap(), machine.path("a prefix/bin/smt-node")).unwrap();
+        fs::hard_link(fs::canonicalize(PROGRAM).unwrap(), machine.path("a prefix/bin/smt-node"))
+            .unwrap();
         symlink("../a prefix/bin/smt-node", machine.path("path/smt-node")).unwrap();
         machine
     }
@@ -39,7 +41,11 @@ impl Machine {
     fn command(&self, line: &str) -> Command {
         let mut command = Command::new(self.path("path/smt-node"));
         command.args(line.split(' ')).current_dir(&self.0);
-        command.env_clear().env("HOME", self.0.path()).env("TMPDIR", self.0.path()).env("PATH", self.path("path"));
+        command
+            .env_clear()
+            .env("HOME", self.0.path())
+            .env("TMPDIR", self.0.path())
+            .env("PATH", self.path("path"));
         command
     }
 
@@ -51,7 +57,10 @@ impl Machine {
     fn refuses(&self, line: &str, words: &str) {
         let ended = self.command(line).output().unwrap();
         let text = String::from_utf8_lossy(&ended.stderr);
-        assert!(!ended.status.success() && text.lines().count() == 1 && text.contains(words), "{line}: {text}");
+        assert!(
+            !ended.status.success() && text.lines().count() == 1 && text.contains(words),
+            "{line}: {text}"
+        );
     }
 }
 
@@ -61,7 +70,14 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 fn assert_names_no_checkout(file: &Path) {
-    let words = ["scripts/", "target/release", "target/circuits", "sdk/examples", "docs/build", "../../object"];
+    let words = [
+        "scripts/",
+        "target/release",
+        "target/circuits",
+        "sdk/examples",
+        "docs/build",
+        "../../object",
+    ];
     for line in fs::read_to_string(file).unwrap().lines() {
         assert!(!words.iter().any(|word| line.contains(word)), "{}: {line}", file.display());
     }
@@ -82,12 +98,20 @@ fn an_installed_circuit_is_found_unpacked_and_checked() {
 #[test]
 fn a_development_key_goes_to_the_cache_or_nowhere_but_never_into_the_installation() {
     let machine = Machine::new();
-    machine.install_circuit("triangle-4.r1cs", include_bytes!("../../../circuits/vectors/triangle-4.r1cs"));
+    machine.install_circuit(
+        "triangle-4.r1cs",
+        include_bytes!("../../../circuits/vectors/triangle-4.r1cs"),
+    );
     machine.run("zk export one.zkey --name triangle-4");
     assert_eq!(files(&machine.path(".cache/smt-node")).len(), 1);
     // Not even root can write there.
-    output(machine.command("zk export two.zkey --name triangle-4").env("XDG_CACHE_HOME", "/dev/null")).unwrap();
-    assert!(fs::read(machine.path("one.zkey")).unwrap() == fs::read(machine.path("two.zkey")).unwrap());
+    output(
+        machine.command("zk export two.zkey --name triangle-4").env("XDG_CACHE_HOME", "/dev/null"),
+    )
+    .unwrap();
+    assert!(
+        fs::read(machine.path("one.zkey")).unwrap() == fs::read(machine.path("two.zkey")).unwrap()
+    );
     assert_eq!(files(&machine.path("a prefix/share")).len(), 1);
 }
 
@@ -96,7 +120,12 @@ fn dev_starts_a_prover_with_the_installed_circuit_unless_told_not_to() {
     let machine = Machine::new();
     machine.install_circuit("step-3-3-2.r1cs.br", PACKED);
     let start = |flags: &str| {
-        Process::spawn("dev", machine.command(&format!("dev --shards 1 --rpc-port 0 {flags}")), None).unwrap()
+        Process::spawn(
+            "dev",
+            machine.command(&format!("dev --shards 1 --rpc-port 0 {flags}")),
+            None,
+        )
+        .unwrap()
     };
     assert_eq!(start("--json --prove=false").ready::<Value>(LONG).unwrap()["circuit"], Value::Null);
     let dev = start("--json");
@@ -107,9 +136,15 @@ fn dev_starts_a_prover_with_the_installed_circuit_unless_told_not_to() {
 #[test]
 fn dev_serves_without_its_circuit_and_starts_the_prover_when_that_appears() {
     let machine = Machine::new();
-    let dev = Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --circuits late"), None).unwrap();
-    let line = dev.wait_for(LONG, |line| line.starts_with("proofs").then(|| line.to_owned())).unwrap();
-    assert!(line.contains("begin when step-3-3-2 has been compiled into") && line.ends_with("late"), "{line}");
+    let dev =
+        Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --circuits late"), None)
+            .unwrap();
+    let line =
+        dev.wait_for(LONG, |line| line.starts_with("proofs").then(|| line.to_owned())).unwrap();
+    assert!(
+        line.contains("begin when step-3-3-2 has been compiled into") && line.ends_with("late"),
+        "{line}"
+    );
     dev.wait_for(LONG, |line| line.starts_with("takes payments").then_some(())).unwrap();
 
     fs::create_dir(machine.path("late")).unwrap();
@@ -121,10 +156,16 @@ fn dev_serves_without_its_circuit_and_starts_the_prover_when_that_appears() {
 #[test]
 fn dev_says_whether_it_is_a_release_build() {
     let machine = Machine::new();
-    let dev = Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --json"), None).unwrap();
+    let dev =
+        Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --json"), None).unwrap();
     dev.ready::<Value>(LONG).unwrap();
     let is_release = Path::new(PROGRAM).parent().unwrap().ends_with("release");
-    assert_eq!(dev.errors().contains("this is a development build"), !is_release, "{}", dev.errors());
+    assert_eq!(
+        dev.errors().contains("this is a development build"),
+        !is_release,
+        "{}",
+        dev.errors()
+    );
 }
 
 #[test]
@@ -139,7 +180,8 @@ fn a_node_still_starts_its_prover_after_an_upgrade_has_replaced_the_program() {
     fs::remove_file(&link).unwrap();
     symlink(format!("/proc/{}/fd/{}", std::process::id(), old.as_raw_fd()), &link).unwrap();
     await_prover(
-        &Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --json"), None).unwrap(),
+        &Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --json"), None)
+            .unwrap(),
         CIRCUITS,
     );
 }
@@ -147,7 +189,10 @@ fn a_node_still_starts_its_prover_after_an_upgrade_has_replaced_the_program() {
 /// A real proof takes minutes, so we recognise the prover by its refusal of another circuit.
 fn await_prover(dev: &Process, folder: &str) {
     let refusal = format!("{folder}/step-3-3-2.r1cs.br is not the circuit of this version");
-    eventually("the prover's refusal", LONG, || dev.errors().find(&refusal).ok_or_else(|| dev.errors())).unwrap();
+    eventually("the prover's refusal", LONG, || {
+        dev.errors().find(&refusal).ok_or_else(|| dev.errors())
+    })
+    .unwrap();
 }
 
 #[test]
@@ -167,13 +212,24 @@ fn no_help_text_or_template_names_a_checkout() {
 fn commands_that_compile_say_in_one_line_what_to_install() {
     let machine = Machine::new();
     machine.run("object new tally");
-    for line in ["object build tally", "object dev tally", "object client tally --language python --out client"] {
-        machine.refuses(line, "from https://rustup.rs, then run `rustup target add wasm32-unknown-unknown`");
+    for line in [
+        "object build tally",
+        "object dev tally",
+        "object client tally --language python --out client",
+    ] {
+        machine.refuses(
+            line,
+            "from https://rustup.rs, then run `rustup target add wasm32-unknown-unknown`",
+        );
     }
-    for (version, words) in [("1.63.0", "Rust 1.63.0 is too old; install"), ("1.200.0", "Run: rustup target add")] {
+    for (version, words) in
+        [("1.63.0", "Rust 1.63.0 is too old; install"), ("1.200.0", "Run: rustup target add")]
+    {
         fs::write(machine.path("script"), format!("#!/bin/sh\necho rustc {version}\n")).unwrap();
-        // Another process writes the program, because a child of another test could inherit the open file and keep it from running.
-        output(Command::new("install").arg(machine.path("script")).arg(machine.path("path/rustc"))).unwrap();
+        // Another process writes the program, because a child of another test could inherit the
+        // open file and keep it from running.
+        output(Command::new("install").arg(machine.path("script")).arg(machine.path("path/rustc")))
+            .unwrap();
         machine.refuses("object build tally", words);
     }
     fs::write(machine.path("Cargo.toml"), "[workspace]").unwrap();

@@ -17,7 +17,10 @@ const DOWN: &str = "http://127.0.0.1:1";
 
 fn join(home: &Home, url: &str, hash: &str, flags: &str) -> Command {
     let mut command = smt(&["join", url, "--genesis-hash", hash, "--rpc", "127.0.0.1:0"]);
-    command.args(flags.split_whitespace()).current_dir(&home.dir).env("HOME", home.path("stranger"));
+    command
+        .args(flags.split_whitespace())
+        .current_dir(&home.dir)
+        .env("HOME", home.path("stranger"));
     command.env_remove("XDG_DATA_HOME").env_remove("SMT_WALLET_DIR");
     command
 }
@@ -32,7 +35,8 @@ fn joined(command: Command) -> (Process, Value) {
 
 /// Calls `smt_faucet` as a proxy would.
 fn ask(line: &Value, forwarded_for: &str, params: &Value) -> Value {
-    let body = json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_faucet", "params": params }).to_string();
+    let body =
+        json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_faucet", "params": params }).to_string();
     let headers = format!("Content-Type: application/json\r\nX-Forwarded-For: {forwarded_for}\r\n");
     serde_json::from_str(&post(line["rpc"].as_str().unwrap(), &headers, body.as_bytes()).1).unwrap()
 }
@@ -46,23 +50,33 @@ fn a_stranger_joins_with_url_and_hash_and_the_same_follower_asks_for_a_seat() {
     let endpoint: Endpoint = network.endpoints().remove(0);
     let (url, hash) = (endpoint.client.url(), hex::encode(endpoint.info().unwrap().genesis_hash.0));
     let other = "ab".repeat(32);
-    Process::spawn(join(&home, url, &other, "")).refused(&["belongs to another network", &hash, &other]);
+    Process::spawn(join(&home, url, &other, "")).refused(&[
+        "belongs to another network",
+        &hash,
+        &other,
+    ]);
     Process::spawn(join(&home, DOWN, &hash, "")).refused(&["cannot fetch the genesis", DOWN]);
     assert!(!home.path("stranger").exists(), "a refusal makes nothing");
 
     let (follower, line) = joined(join(&home, url, &hash, &format!("--faucet-url {url}")));
-    let names = std::fs::read_to_string(home.path("stranger/.local/share/smt/wallet/networks.json")).unwrap();
+    let names =
+        std::fs::read_to_string(home.path("stranger/.local/share/smt/wallet/networks.json"))
+            .unwrap();
     let [own, given] = [line["rpc"].as_str().unwrap(), url].map(|url| names.find(url).unwrap());
     assert!(own < given && names.contains(&hash), "{names}");
     let (rpc, payee) = (line["rpc"].as_str().unwrap(), Address([7; 32]).to_bech32(Hrp::Dev));
-    let mut referred = home.command(&format!("wallet --wallet-dir guest --rpc {rpc} faucet {payee} --amount 7"));
+    let mut referred =
+        home.command(&format!("wallet --wallet-dir guest --rpc {rpc} faucet {payee} --amount 7"));
     assert!(output(referred.current_dir(&home.dir)).unwrap().contains("received 7"));
     drop(follower);
 
     let state = format!("stranger/.local/share/smt/nodes/{hash:.16}");
-    let mut request = home.command(&format!("seat request --genesis {state}/genesis.bin --seat root-2 --out new.key"));
+    let mut request = home.command(&format!(
+        "seat request --genesis {state}/genesis.bin --seat root-2 --out new.key"
+    ));
     output(request.current_dir(&home.dir)).unwrap();
-    let (candidate, _) = joined(join(&home, url, &hash, &format!("--keys new.key --listen {HERE}")));
+    let (candidate, _) =
+        joined(join(&home, url, &hash, &format!("--keys new.key --listen {HERE}")));
     drop(candidate);
     let mut without_keys = Process::spawn(join(&home, url, &hash, ""));
     without_keys.wait_error("another network, shard or seat");
@@ -82,12 +96,19 @@ fn a_faucet_behind_a_proxy_keeps_its_limits_across_a_kill_and_says_when_it_is_dr
     network.wait_meshed();
     let net = network.net();
     let shards: Vec<ShardAddress> = net.shards();
-    let (url, hash) = (net.endpoints[0].client.url(), hex::encode(net.endpoints[0].info().unwrap().genesis_hash.0));
+    let (url, hash) = (
+        net.endpoints[0].client.url(),
+        hex::encode(net.endpoints[0].info().unwrap().genesis_hash.0),
+    );
     let key = hex::encode(load_account(SEED, shards[1], 9).seed());
     durable::create(&home.path("faucet.key"), key.as_bytes()).unwrap();
     let start = |url: &str| {
-        let mut command =
-            join(&home, url, &hash, "--faucet-key faucet.key --faucet-amount 400 --faucet-client-daily 500");
+        let mut command = join(
+            &home,
+            url,
+            &hash,
+            "--faucet-key faucet.key --faucet-amount 400 --faucet-client-daily 500",
+        );
         command.env("SMT_RPC_PROXIES", "127.0.0.1");
         joined(command)
     };
@@ -108,7 +129,10 @@ fn a_faucet_behind_a_proxy_keeps_its_limits_across_a_kill_and_says_when_it_is_dr
     let reply = ask(&line, "192.0.2.2", &wish);
     assert_eq!(reply["result"]["stage"], "credited", "{reply}");
     let error = &ask(&line, "192.0.2.3", &wish)["error"];
-    assert_eq!((&error["data"]["kind"], &error["data"]["details"]["left"]), (&json!("faucet_drained"), &json!("200")));
+    assert_eq!(
+        (&error["data"]["kind"], &error["data"]["details"]["left"]),
+        (&json!("faucet_drained"), &json!("200"))
+    );
     net.endpoints[0].expect_account(payee, BALANCE + 800, 0);
     assert!(!faucet.errors().contains(&key));
 }

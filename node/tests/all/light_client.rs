@@ -8,8 +8,14 @@ use smt_types::{Canonical as _, PaymentId, ShardAddress, SnapshotHeader};
 use smt_verify::{PROOF_FILE_BYTES, ProofFile};
 use std::fs;
 
-/// The first account of the first shard pays. Returns once every replica of the shard has a proof of that.
-fn pay_and_prove(net: &Net, prover: &Prover, seq: u64, amount: u64) -> (PaymentId, Vec<SnapshotHeader>) {
+/// The first account of the first shard pays. Returns once every replica of the shard has a proof
+/// of that.
+fn pay_and_prove(
+    net: &Net,
+    prover: &Prover,
+    seq: u64,
+    amount: u64,
+) -> (PaymentId, Vec<SnapshotHeader>) {
     let first = &net.endpoints[0];
     let [alice, bob] = net.pair(first.node.shard);
     let signed = net.sign(&alice, seq, &bob, amount);
@@ -21,19 +27,25 @@ fn time(header: &SnapshotHeader) -> Value {
     json!(header.dense.time_us.to_string())
 }
 
-/// Tests of the explorer and of the WebAssembly module read this file. With `SMT_WRITE_VECTORS` set, the test writes it.
+/// Tests of the explorer and of the WebAssembly module read this file. With `SMT_WRITE_VECTORS`
+/// set, the test writes it.
 #[test]
 fn the_stored_proof_is_that_of_the_tests_genesis() {
     let local = Local::start(3, 3, 1000);
     let first = &local.net.endpoints[0];
-    let header =
-        |shard| SnapshotHeader::from_bytes(&first.snapshot(shard, Some(0)).unwrap().header.0, 1 << 16).unwrap();
+    let header = |shard| {
+        SnapshotHeader::from_bytes(&first.snapshot(shard, Some(0)).unwrap().header.0, 1 << 16)
+            .unwrap()
+    };
     let proof = Prover::at(first).of_headers(&ShardAddress::all(1).map(header).collect::<Vec<_>>());
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vectors/genesis.bundle");
     if std::env::var_os("SMT_WRITE_VECTORS").is_some() {
         fs::write(file, &proof).unwrap();
     }
-    assert!(fs::read(file).unwrap() == proof, "a key or format has changed: run this test with SMT_WRITE_VECTORS=1");
+    assert!(
+        fs::read(file).unwrap() == proof,
+        "a key or format has changed: run this test with SMT_WRITE_VECTORS=1"
+    );
 }
 
 #[test]
@@ -71,7 +83,9 @@ fn spent_money_cannot_be_shown_under_a_later_date() {
 
     // The payer proves a cut in which only another shard has moved on, and keeps the old path.
     let mixed = [before[0].clone(), after[1].clone(), before[2].clone()];
-    let mut made = [&prover.of_headers(&mixed), &fs::read(file("before")).unwrap()[PROOF_FILE_BYTES..]].concat();
+    let mut made =
+        [&prover.of_headers(&mixed), &fs::read(file("before")).unwrap()[PROOF_FILE_BYTES..]]
+            .concat();
     let sibling = PROOF_FILE_BYTES + 1 + before[0].to_bytes().len();
     made[sibling..sibling + 32].copy_from_slice(after[1].poseidon().as_bytes());
     fs::write(file("made"), made).unwrap();
@@ -114,11 +128,18 @@ fn a_file_whose_dates_are_far_apart_is_refused_unless_the_reader_allows_it() {
     // The prover keeps a header of the last shard that is two hours old.
     let mut stale = headers.clone();
     stale[2].dense.time_us -= 2 * 3_600_000_000;
-    let mut made = [&prover.of_headers(&stale), &fs::read(file("honest")).unwrap()[PROOF_FILE_BYTES..]].concat();
+    let mut made =
+        [&prover.of_headers(&stale), &fs::read(file("honest")).unwrap()[PROOF_FILE_BYTES..]]
+            .concat();
     let sibling = PROOF_FILE_BYTES + 1 + headers[0].to_bytes().len() + 32;
     made[sibling..sibling + 32].copy_from_slice(stale[2].poseidon().as_bytes());
     fs::write(file("made"), made).unwrap();
-    for words in ["verify made", "verify made --max-gap 1h", "verify honest --after made", "audit honest made"] {
+    for words in [
+        "verify made",
+        "verify made --max-gap 1h",
+        "verify honest --after made",
+        "audit honest made",
+    ] {
         reader.refuses(words, "allow the gap with --max-gap");
     }
     for gap in ["3h", "any"] {
@@ -160,7 +181,8 @@ fn a_later_state_that_lacks_a_payment_of_the_earlier_one_is_refused() {
     reader.fetch(first, &format!("--account {alice} --out unlinked"));
     reader.refuses("verify unlinked --after old", "has no link");
     let stranger = net.person(far.node.shard, 0).text();
-    let refused = reader.try_fetch(far, &format!("--account {stranger} --after old --out none")).unwrap_err();
+    let refused =
+        reader.try_fetch(far, &format!("--account {stranger} --after old --out none")).unwrap_err();
     assert!(refused.contains("another shard"), "{refused}");
 
     prover.prove_until(0, later[0].epoch.0 + 1);
@@ -176,7 +198,8 @@ fn a_later_state_that_lacks_a_payment_of_the_earlier_one_is_refused() {
     assert_eq!(reader.check("audit old new payment payment").unwrap()["paid"], "7");
     drop(local);
 
-    // In the other history the payer has paid less with the same seq, so the account alone looks like a continuation.
+    // In the other history the payer has paid less with the same seq, so the account alone looks
+    // like a continuation.
     let fork = Local::start(3, 3, 300);
     let (net, first) = (&fork.net, &fork.net.endpoints[0]);
     let prover = Prover::at(first);
@@ -185,6 +208,9 @@ fn a_later_state_that_lacks_a_payment_of_the_earlier_one_is_refused() {
     prover.prove_until(0, paid[0].epoch.0 + 1);
     reader.fetch(first, "--after old --out forked");
     assert_eq!(reader.check("verify forked").unwrap()["account"]["next_seq"], "1");
-    reader.refuses("verify forked --after old", "differs from that of the earlier file: the shard has forked");
+    reader.refuses(
+        "verify forked --after old",
+        "differs from that of the earlier file: the shard has forked",
+    );
     reader.refuses("audit old forked", "the shard has forked");
 }

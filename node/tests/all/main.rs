@@ -1,5 +1,5 @@
-//! Tests of the node from outside. They form one program, because each further one would have to link the node, RocksDB
-//! and libp2p again.
+//! Tests of the node from outside. They form one program, because each further one would have to
+//! link the node, RocksDB and libp2p again.
 //!
 //! | a test that is | belongs to |
 //! | --- | --- |
@@ -10,7 +10,8 @@
 //! | ignored, and named `child_process_…` | another test, which starts it |
 //! | ignored otherwise | the suite `networks` |
 //!
-//! A test that starts more than a handful of replicas also needs its weight in `.config/nextest.toml`.
+//! A test that starts more than a handful of replicas also needs its weight in
+//! `.config/nextest.toml`.
 //!
 //! `cargo nextest run -p smt-node --run-ignored all network_sync` runs the tests of one file.
 #![allow(

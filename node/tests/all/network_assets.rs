@@ -2,7 +2,9 @@
 
 use crate::network_programs::{module, object};
 use crate::support::join::{Home, Network, Running, SEED};
-use crate::support::net::{LONG, Local, Net, Process, Rng, cbor, eventually, node, seed, smt, turn};
+use crate::support::net::{
+    LONG, Local, Net, Process, Rng, cbor, eventually, node, seed, smt, turn,
+};
 use serde_json::{Value, json};
 use smt_attacks::{Source, data};
 use smt_client::blocking::{Connection, SharedObject, Wallet};
@@ -32,7 +34,11 @@ fn connect(net: &Net, shard: ShardAddress) -> Connection {
 
 /// The same, but it keeps its payments in this journal instead of the user's.
 fn connect_paying(net: &Net, shard: ShardAddress, journal: &Path) -> Connection {
-    Connection::builder(net.of(shard).map(|at| at.client.url())).journal(journal).build().unwrap().with_timeout(LONG)
+    Connection::builder(net.of(shard).map(|at| at.client.url()))
+        .journal(journal)
+        .build()
+        .unwrap()
+        .with_timeout(LONG)
 }
 
 fn address(key: &Key) -> Address {
@@ -47,20 +53,32 @@ struct Deployed {
 
 impl Deployed {
     fn new(connection: Connection, owner: &Key, module: &[u8], init: &[&dyn Data]) -> Deployed {
-        let address = connection.create_with(connection.publish(module, owner).unwrap(), owner, init).unwrap();
+        let address = connection
+            .create_with(connection.publish(module, owner).unwrap(), owner, init)
+            .unwrap();
         Deployed { connection, address }
     }
 
-    fn call<T: Data>(&self, key: &Key, method: u32, arguments: &[&dyn Data]) -> smt_client::Result<T> {
+    fn call<T: Data>(
+        &self,
+        key: &Key,
+        method: u32,
+        arguments: &[&dyn Data],
+    ) -> smt_client::Result<T> {
         SharedObject::new(&self.connection, self.address, Some(key)).change(method, arguments)
     }
 
     fn read<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> T {
-        SharedObject::new(&self.connection, self.address, None).ask(method, arguments).confirmed().unwrap()
+        SharedObject::new(&self.connection, self.address, None)
+            .ask(method, arguments)
+            .confirmed()
+            .unwrap()
     }
 
     fn info(&self) -> Value {
-        self.connection.insist("smt_getObject", &json!({ "object": self.address.to_string() })).unwrap()
+        self.connection
+            .insist("smt_getObject", &json!({ "object": self.address.to_string() }))
+            .unwrap()
     }
 
     fn tokens_of(&self, holder: Address) -> u64 {
@@ -77,13 +95,15 @@ impl Deployed {
         drop(SharedObject::new(&self.connection, self.address, None).read(1, &[0x80], true));
         eventually("all replies", LONG, || match self.info() {
             info if info["pending"] == 0 => Ok(()),
-            info => Err(format!("{} are pending; failed: {}", info["pending"], info["failed_replies"])),
+            info => {
+                Err(format!("{} are pending; failed: {}", info["pending"], info["failed_replies"]))
+            }
         });
     }
 }
 
-/// Sends junk to the tokens and the exchange, from the call of method 1 to that of method 3. It poses as a token, spends tokens that it does
-/// not have, and forges replies.
+/// Sends junk to the tokens and the exchange, from the call of method 1 to that of method 3. It
+/// poses as a token, spends tokens that it does not have, and forges replies.
 fn flooder([gold, silver, exchange]: [Address; 3], thief: Address) -> Vec<u8> {
     let [thief, amount] = [Cbor::Bytes(thief.raw().0.into()), 65_535.into()];
     let reply = |refusal: Cbor| Cbor::Array(vec![Cbor::Bytes(Vec::new()), refusal]);
@@ -92,7 +112,11 @@ fn flooder([gold, silver, exchange]: [Address; 3], thief: Address) -> Vec<u8> {
         (
             exchange,
             6,
-            vec![reply(vec!["no".into(), Cbor::from("x".repeat(500))].into()), thief.clone(), amount.clone()],
+            vec![
+                reply(vec!["no".into(), Cbor::from("x".repeat(500))].into()),
+                thief.clone(),
+                amount.clone(),
+            ],
         ),
         (gold, TRANSFER, vec![thief.clone(), amount.clone()]),
         (silver, 5, vec![reply(Cbor::Null), thief.clone(), thief, amount]),
@@ -100,12 +124,15 @@ fn flooder([gold, silver, exchange]: [Address; 3], thief: Address) -> Vec<u8> {
     let (mut memory, mut sends) = (Vec::new(), String::new());
     for (to, method, arguments) in junk {
         let (at, arguments) = (memory.len(), cbor(&arguments).0);
-        let values = [at, method as usize, at + 32, arguments.len()].map(|value| format!("(i32.const {value})"));
+        let values = [at, method as usize, at + 32, arguments.len()]
+            .map(|value| format!("(i32.const {value})"));
         sends += &format!("(call $send {})", values.concat());
         memory.extend([&to.raw().0[..], &arguments].concat());
     }
-    let start = "(drop (call $schedule (i64.const 0) (i64.const 100) (i32.const 2) (i32.const 0) (i32.const 0)))";
-    let source = Source::new(&[(1, start), (2, &sends.repeat(12)), (3, "(call $cancel (i64.const 1))")]);
+    let start = "(drop (call $schedule (i64.const 0) (i64.const 100) (i32.const 2) (i32.const 0) \
+                 (i32.const 0)))";
+    let source =
+        Source::new(&[(1, start), (2, &sends.repeat(12)), (3, "(call $cancel (i64.const 1))")]);
     Source { more: data(0, &memory), ..source }.module()
 }
 
@@ -152,14 +179,20 @@ fn two_thousand_swaps_conserve_both_tokens_under_kills_and_junk() {
                 let mut rng = Rng(*seed);
                 for offer in 0..OFFERS {
                     let least = if offer % 11 == 0 { SUPPLY } else { 1 };
-                    tokens[rng.below(2)].offer(trader, &exchange, 100 + rng.below(50_000) as u64, &least.to_string());
+                    tokens[rng.below(2)].offer(
+                        trader,
+                        &exchange,
+                        100 + rng.below(50_000) as u64,
+                        &least.to_string(),
+                    );
                     offered.fetch_add(1, Relaxed);
                 }
             });
         }
         // Each shard loses its first sequencer, and later another replica.
         for kill in 0..6 {
-            let progress = || Some(()).filter(|()| offered.load(Relaxed) > (kill + 1) * TRADERS * OFFERS / 7);
+            let progress =
+                || Some(()).filter(|()| offered.load(Relaxed) > (kill + 1) * TRADERS * OFFERS / 7);
             eventually("more swaps", LONG, || progress().ok_or("the traders are stuck"));
             let victim = node(shards[kill % 3], (kill / 3) as u8);
             network.running.remove(&victim);
@@ -176,17 +209,28 @@ fn two_thousand_swaps_conserve_both_tokens_under_kills_and_junk() {
     for (token, (_, reserve)) in tokens.iter().zip(reserves) {
         assert_eq!(exchange.read::<u64>(OWED, &[&thief, &token.address]), 0);
         let held: u64 = traders.iter().map(|(trader, _)| token.tokens_of(address(trader))).sum();
-        assert_eq!(token.tokens_of(exchange.address), reserve, "the exchange has paid out all that it has sold");
-        assert_eq!((token.tokens_of(address(&owner)) + held + reserve, token.tokens_of(thief)), (SUPPLY, 0));
+        assert_eq!(
+            token.tokens_of(exchange.address),
+            reserve,
+            "the exchange has paid out all that it has sold"
+        );
+        assert_eq!(
+            (token.tokens_of(address(&owner)) + held + reserve, token.tokens_of(thief)),
+            (SUPPLY, 0)
+        );
     }
     let (mut accepted, mut too_dear, mut faked, mut from) = (0, 0, 0, 0);
     loop {
         let query = json!({ "object": exchange.address.to_string(), "from": from.to_string() });
-        let page = exchange.connection.insist("smt_getOperations", &query).unwrap()["operations"].take();
+        let page =
+            exchange.connection.insist("smt_getOperations", &query).unwrap()["operations"].take();
         let Some(last) = page.as_array().unwrap().last() else { break };
         from = last["ordinal"].as_str().unwrap().parse::<u64>().unwrap() + 1;
-        for operation in
-            page.as_array().unwrap().iter().filter(|ran| ran["origin"] == "message" && ran["method"] == RECEIVE)
+        for operation in page
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|ran| ran["origin"] == "message" && ran["method"] == RECEIVE)
         {
             match operation["error"]["data"]["details"]["refusal"].as_str() {
                 None => accepted += 1,
@@ -218,7 +262,8 @@ fn of_two_buyers_one_gets_the_inscription_and_the_other_the_money_back() {
     let outcomes = std::thread::scope(|scope| {
         let races = buyers.map(|buyer| {
             let connection = connect_paying(net, buyer.shard, folder.path());
-            let shop = SharedObject::new(&connection, market.address, Some(&Key::from(buyer.key.clone())));
+            let shop =
+                SharedObject::new(&connection, market.address, Some(&Key::from(buyer.key.clone())));
             scope.spawn(move || shop.change_paying::<()>(7, &[&number], Pay::new(PRICE)))
         });
         races.map(|race| race.join().unwrap())
@@ -227,11 +272,18 @@ fn of_two_buyers_one_gets_the_inscription_and_the_other_the_money_back() {
     let refusal = outcomes[1 - winner].as_ref().unwrap_err();
     assert!(refusal.refused && refusal.kind == "not_for_sale", "{refusal}");
     let (_, _, holder, price): (u64, Address, Address, Option<u64>) = market.read(1, &[&number]);
-    assert_eq!((holder.raw(), price, market.read(2, &[&number])), (buyers[winner].address, None, content));
+    assert_eq!(
+        (holder.raw(), price, market.read(2, &[&number])),
+        (buyers[winner].address, None, content)
+    );
     net.endpoints[0].expect_account(buyers[winner], net.start_balance - PRICE, 1);
     net.endpoints[0].expect_account(buyers[1 - winner], net.start_balance, 1);
 
-    let sale = connect(net, shards[1]).incoming(address(&seller), None).next_within(LONG).unwrap().unwrap();
+    let sale = connect(net, shards[1])
+        .incoming(address(&seller), None)
+        .next_within(LONG)
+        .unwrap()
+        .unwrap();
     assert_eq!((sale.payer, sale.amount), (market.address, PRICE));
     assert_eq!(sale.memo_text().unwrap(), format!("inscription {number}"));
     let genesis = net.endpoints[0].client.genesis().unwrap().file.unwrap();
@@ -244,7 +296,10 @@ fn of_two_buyers_one_gets_the_inscription_and_the_other_the_money_back() {
         smt_harness::output(command.current_dir(&folder).env("SMT_WALLET_DIR", folder.path()))
     };
     let verified = verify(&sale.receipt).unwrap();
-    assert!(verified.contains(&format!("{} paid {PRICE} to {}", market.address, address(&seller))), "{verified}");
+    assert!(
+        verified.contains(&format!("{} paid {PRICE} to {}", market.address, address(&seller))),
+        "{verified}"
+    );
     let mut forged = sale.receipt;
     *forged.last_mut().unwrap() ^= 1;
     assert!(verify(&forged).is_err());
@@ -261,22 +316,34 @@ fn fill<T>(mut call: impl FnMut() -> smt_client::Result<T>) {
 fn strangers_who_fill_the_storage_lock_no_tokens_and_no_money() {
     let _turn = turn();
     let [state, folder] = [(); 2].map(|()| tempfile::tempdir().unwrap());
-    let mut process = Process::on(state.path(), &["--shards", "1", "--epoch-ms", "100", "--public-limits"], |_| {});
+    let mut process = Process::on(
+        state.path(),
+        &["--shards", "1", "--epoch-ms", "100", "--public-limits"],
+        |_| {},
+    );
     let net = Process::net(&process.ready());
     let connection = connect_paying(&net, ShardAddress::ROOT, folder.path());
     let [owner, ann] = net.pair(ShardAddress::ROOT).map(|person| Key::from(person.key));
     let (key_file, stranger) = (folder.path().join("owner.key"), Key::make());
     smt_base::durable::create(&key_file, owner.export().as_bytes()).unwrap();
     let deploy = |name: &str, units: &str, init: &[&str]| {
-        let (module, flags) = (module(name), ["--units", units, "--yes", "--key-file", key_file.to_str().unwrap()]);
-        let made = object(&net.endpoints[0], &folder, &[&["publish", module.to_str().unwrap()], init, &flags].concat());
+        let (module, flags) =
+            (module(name), ["--units", units, "--yes", "--key-file", key_file.to_str().unwrap()]);
+        let made = object(
+            &net.endpoints[0],
+            &folder,
+            &[&["publish", module.to_str().unwrap()], init, &flags].concat(),
+        );
         let address = made["object"].as_str().unwrap_or_else(|| panic!("{made}")).parse().unwrap();
         Deployed { connection: connection.clone(), address }
     };
 
-    // The stranger fills one token with accounts, and then the exchange with payouts which that token refuses.
-    let [gold, silver] = ["4", "1"].map(|units| deploy("token", units, &["token", &SUPPLY.to_string()]));
-    let exchange = deploy("exchange", "1", &[&gold.address.to_string(), &silver.address.to_string()]);
+    // The stranger fills one token with accounts, and then the exchange with payouts which that
+    // token refuses.
+    let [gold, silver] =
+        ["4", "1"].map(|units| deploy("token", units, &["token", &SUPPLY.to_string()]));
+    let exchange =
+        deploy("exchange", "1", &[&gold.address.to_string(), &silver.address.to_string()]);
     let give = |token: &Deployed, from: &Key, to: &Key, amount: u64| {
         token.call::<()>(from, TRANSFER, &[&address(to), &amount])
     };
@@ -298,7 +365,8 @@ fn strangers_who_fill_the_storage_lock_no_tokens_and_no_money() {
         gold.tokens_of(address(&trader)) == 1_000
     };
     assert!((0..50).any(|_| is_refused(Key::make())), "a full exchange gives the tokens back");
-    // Ann has no account at the full token, so her own claim fails, but she can name another account.
+    // Ann has no account at the full token, so her own claim fails, but she can name another
+    // account.
     let before = silver.tokens_of(address(&owner));
     for to in [&ann, &ann, &owner] {
         assert_eq!(exchange.read::<u64>(OWED, &[&address(&ann), &silver.address]), 996);
@@ -310,7 +378,8 @@ fn strangers_who_fill_the_storage_lock_no_tokens_and_no_money() {
     give(&silver, &owner, &stranger, SUPPLY / 2).unwrap();
     swap(&silver, &owner);
 
-    // A token has no receiver, so as a seller it refuses the money. Each time it comes back, and can be paid out again.
+    // A token has no receiver, so as a seller it refuses the money. Each time it comes back, and
+    // can be paid out again.
     let (escrow, market) = (deploy("escrow", "1", &[]), deploy("inscriptions", "1", &[]));
     let wallet = Wallet::in_memory(&connection, &ann);
     let fee = wallet.fee().unwrap();

@@ -22,12 +22,16 @@ fn pay_all(net: &Net, payments: &[SignedPayment], entry: &Endpoint) {
     let mut open: Vec<&SignedPayment> = payments.iter().collect();
     eventually("all payments of a call final", LONG, || {
         let payments = open.iter().map(|signed| wire(signed)).collect();
-        let outcomes = entry.submit_all(payments, WaitFor::Final, 20_000).map_err(|error| error.to_string())?;
+        let outcomes = entry
+            .submit_all(payments, WaitFor::Final, 20_000)
+            .map_err(|error| error.to_string())?;
         let mut seen = String::new();
         let mut left = Vec::new();
         for (signed, outcome) in open.iter().zip(&outcomes) {
             match (&outcome.result, &outcome.error) {
-                (Some(submitted), _) => assert_eq!(PaymentId::from(submitted.id), signed.payment.id()),
+                (Some(submitted), _) => {
+                    assert_eq!(PaymentId::from(submitted.id), signed.payment.id())
+                }
                 (None, Some(error)) if error.retryable => {
                     left.push(*signed);
                     seen = error.to_string();
@@ -50,7 +54,8 @@ fn ten_thousand_payments_keep_the_supply() {
     let mut rng = Rng(seed("ten_thousand_payments_keep_the_supply", 10));
     let net = &Local::start(3, 3, 500).net;
     let shards = net.shards();
-    let people: Vec<Person> = (0..PEOPLE).map(|place| Person::in_shard(&mut rng, shards[place % 3])).collect();
+    let people: Vec<Person> =
+        (0..PEOPLE).map(|place| Person::in_shard(&mut rng, shards[place % 3])).collect();
     // The printed accounts fund everybody, from another shard each.
     let mut balances: BTreeMap<_, u64> = BTreeMap::new();
     let mut funding: Vec<Vec<SignedPayment>> = net.people.iter().map(|_| Vec::new()).collect();
@@ -94,7 +99,8 @@ fn ten_thousand_payments_keep_the_supply() {
         net.check_cut(&cut);
         if cut.open == 0 {
             let root = cut.root.to_string();
-            let kept = roots.lock().unwrap().entry(cut.round.0).or_insert_with(|| root.clone()).clone();
+            let kept =
+                roots.lock().unwrap().entry(cut.round.0).or_insert_with(|| root.clone()).clone();
             assert_eq!(kept, root, "root of round {} at {}", cut.round, endpoint.node);
         }
         let mut most = most_in_flight.lock().unwrap();
@@ -119,7 +125,8 @@ fn ten_thousand_payments_keep_the_supply() {
                 scope.spawn(move || {
                     for start in (0..each).step_by(RUN) {
                         for (place, plan) in plans.iter().enumerate() {
-                            let entry = &net.endpoints[(thread + place + start / RUN) % net.endpoints.len()];
+                            let entry = &net.endpoints
+                                [(thread + place + start / RUN) % net.endpoints.len()];
                             pay_all(net, &plan[start..(start + RUN).min(each)], entry);
                         }
                     }
@@ -135,14 +142,19 @@ fn ten_thousand_payments_keep_the_supply() {
     let count = each * PEOPLE;
     let cpu = cpu_seconds() - cpu;
     println!(
-        "{count} payments final in {:.1} s: {:.0} payments/s, {:.2} ms of CPU each (clients and nine replicas together)",
+        "{count} payments final in {:.1} s: {:.0} payments/s, {:.2} ms of CPU each (clients and \
+         nine replicas together)",
         took.as_secs_f64(),
         count as f64 / took.as_secs_f64(),
         cpu * 1e3 / count as f64
     );
     assert!(count >= 10_000);
     for (place, person) in people.iter().enumerate() {
-        net.endpoints[place % net.endpoints.len()].expect_account(person, balances[&person.address], each as u64);
+        net.endpoints[place % net.endpoints.len()].expect_account(
+            person,
+            balances[&person.address],
+            each as u64,
+        );
     }
     net.wait_nothing_in_flight();
     net.endpoints.iter().for_each(look);

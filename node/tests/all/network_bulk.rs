@@ -1,11 +1,13 @@
-//! Thousands of payments through one endpoint: results in order, the stream of stages, records, and overload.
+//! Thousands of payments through one endpoint: results in order, the stream of stages, records, and
+//! overload.
 
 use crate::support::net::{self, Endpoint, LONG, LONG_MS, Local, Process, eventually, turn, wire};
 use crate::support::socket::Socket;
 use serde_json::json;
 use smt_api::methods::{GetCounters, GetTransactions, SubmitTransactions as SubmitAll};
 use smt_api::schema::{
-    ByIds, Counters, Empty, Stage, SubmitOutcome, SubmitTransactions, SubmittedAll, Transaction, WaitFor,
+    ByIds, Counters, Empty, Stage, SubmitOutcome, SubmitTransactions, SubmittedAll, Transaction,
+    WaitFor,
 };
 use smt_api::wire::{Hex32, HexBytes};
 use smt_api::{ClientError, ErrorKind};
@@ -35,7 +37,8 @@ fn follow(
     ready: impl FnOnce(),
     done: impl Fn(&BTreeMap<(String, Option<String>), BTreeSet<String>>) -> bool,
 ) -> BTreeMap<(String, Option<String>), BTreeSet<String>> {
-    let mut socket = Socket::subscribe(endpoint.client.url(), json!({ "topic": "stages", "stages": stages }));
+    let mut socket =
+        Socket::subscribe(endpoint.client.url(), json!({ "topic": "stages", "stages": stages }));
     let answer = socket.next();
     assert_eq!(answer["result"]["subscription"], "1", "{answer}");
     ready();
@@ -43,11 +46,17 @@ fn follow(
     while !done(&told) {
         let value = socket.within(deadline.saturating_duration_since(Instant::now()));
         let value = value.unwrap_or_else(|| panic!("the stream ended early, after {told:?}"));
-        assert_eq!((&value["method"], &value["params"]["topic"]), (&json!("smt_subscription"), &json!("stages")));
+        assert_eq!(
+            (&value["method"], &value["params"]["topic"]),
+            (&json!("smt_subscription"), &json!("stages"))
+        );
         let event = &value["params"]["event"];
         let ids = event["ids"].as_array().unwrap_or_else(|| panic!("{value}"));
         assert!((1..=1_024).contains(&ids.len()));
-        let head = (event["stage"].as_str().unwrap().to_owned(), event["epoch"].as_str().map(ToOwned::to_owned));
+        let head = (
+            event["stage"].as_str().unwrap().to_owned(),
+            event["epoch"].as_str().map(ToOwned::to_owned),
+        );
         for id in ids {
             let new = told.entry(head.clone()).or_default().insert(id.as_str().unwrap().to_owned());
             assert!(new, "told twice: {head:?} {id}");
@@ -58,7 +67,10 @@ fn follow(
 
 /// The stages that topic `transaction` tells of a payment, until it ends.
 fn way(endpoint: &Endpoint, id: PaymentId) -> Vec<String> {
-    let mut socket = Socket::subscribe(endpoint.client.url(), json!({ "topic": "transaction", "id": id.to_string() }));
+    let mut socket = Socket::subscribe(
+        endpoint.client.url(),
+        json!({ "topic": "transaction", "id": id.to_string() }),
+    );
     let mut stages = Vec::new();
     loop {
         let told = socket.next()["params"].take();
@@ -70,7 +82,10 @@ fn way(endpoint: &Endpoint, id: PaymentId) -> Vec<String> {
 }
 
 /// Everything told of one stage.
-fn at(told: &BTreeMap<(String, Option<String>), BTreeSet<String>>, stage: &str) -> BTreeSet<String> {
+fn at(
+    told: &BTreeMap<(String, Option<String>), BTreeSet<String>>,
+    stage: &str,
+) -> BTreeSet<String> {
     told.iter().filter(|((name, _), _)| name == stage).flat_map(|(_, ids)| ids.clone()).collect()
 }
 
@@ -79,7 +94,8 @@ fn at(told: &BTreeMap<(String, Option<String>), BTreeSet<String>>, stage: &str) 
 fn a_call_of_many_keeps_its_order_and_refuses_only_what_is_wrong() {
     let net = &Local::start(3, 3, 300).net;
     let shards = net.shards();
-    // Sixty payments of each shard in turns, all in one call; some of what lies between them is wrong.
+    // Sixty payments of each shard in turns, all in one call; some of what lies between them is
+    // wrong.
     let mut payments: Vec<HexBytes> = Vec::new();
     let mut wanted: Vec<Result<PaymentId, ErrorKind>> = Vec::new();
     let mut good: Vec<SignedPayment> = Vec::new();
@@ -127,7 +143,10 @@ fn a_call_of_many_keeps_its_order_and_refuses_only_what_is_wrong() {
     }
     // The same bytes again, now until everybody's money has arrived.
     for outcome in submit(entry, good.iter().map(wire).collect(), WaitFor::Credited) {
-        assert_eq!(outcome.result.unwrap_or_else(|| panic!("{:?}", outcome.error)).stage, Stage::Credited);
+        assert_eq!(
+            outcome.result.unwrap_or_else(|| panic!("{:?}", outcome.error)).stage,
+            Stage::Credited
+        );
     }
     // Another payment at a used slot names the one that used it, also among many.
     let again = net.sign(net.person(shards[0], 0), 3, net.person(shards[0], 2), 77);
@@ -145,7 +164,10 @@ fn a_call_of_many_keeps_its_order_and_refuses_only_what_is_wrong() {
         assert_eq!(record.is_some(), ours);
         let Some(record) = record else { continue };
         assert_eq!(PaymentId::from(record.id), signed.payment.id());
-        assert!(net::is_final(record.stage) && record.epoch.is_some() && record.batch.is_some(), "{record:?}");
+        assert!(
+            net::is_final(record.stage) && record.epoch.is_some() && record.batch.is_some(),
+            "{record:?}"
+        );
         let single = entry.transaction(signed.payment.id()).unwrap();
         assert_eq!((single.payment, single.batch), (record.payment.clone(), record.batch.clone()));
     }
@@ -154,7 +176,10 @@ fn a_call_of_many_keeps_its_order_and_refuses_only_what_is_wrong() {
 
     let seen = counters(entry);
     let refused: u64 = seen.payments_refused.iter().map(|refused| refused.count.0).sum();
-    assert!(seen.payments_received.0 >= 60 && refused >= 1 && seen.synced_commits.0 > 0, "{seen:?}");
+    assert!(
+        seen.payments_received.0 >= 60 && refused >= 1 && seen.synced_commits.0 > 0,
+        "{seen:?}"
+    );
     assert_eq!((seen.waiting.0, seen.unchecked.0), (0, 0));
     net.wait_nothing_in_flight();
     net.check_same_history(2);
@@ -171,8 +196,10 @@ fn stages_are_told_in_chunks_once_each() {
         (0..200).map(|seq| net.sign(net.person(here, 0), seq, net.person(here, 1), 1)).collect();
     let incoming: Vec<SignedPayment> =
         (0..20).map(|seq| net.sign(net.person(other, 0), seq, net.person(here, 1), 1)).collect();
-    let ids: BTreeSet<String> = payments.iter().map(|signed| signed.payment.id().to_string()).collect();
-    let credits: BTreeSet<String> = incoming.iter().map(|signed| signed.payment.id().to_string()).collect();
+    let ids: BTreeSet<String> =
+        payments.iter().map(|signed| signed.payment.id().to_string()).collect();
+    let credits: BTreeSet<String> =
+        incoming.iter().map(|signed| signed.payment.id().to_string()).collect();
     // The payment before it never comes.
     let orphan = net.sign(net.person(here, 1), 1, net.person(here, 0), 1);
     let lost = BTreeSet::from([orphan.payment.id().to_string()]);
@@ -193,7 +220,9 @@ fn stages_are_told_in_chunks_once_each() {
             move || ready.send(()).unwrap(),
             |told| {
                 let (cut, credited) = (at(told, "snapshotted"), at(told, "credited"));
-                cut.is_superset(&ids) && credited.is_superset(&credits) && at(told, "expired") == lost
+                cut.is_superset(&ids)
+                    && credited.is_superset(&credits)
+                    && at(told, "expired") == lost
             },
         )
     });
@@ -245,21 +274,30 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
     let each = 4_000usize.div_ceil(payers.len());
     let mut payments: Vec<HexBytes> = payers
         .iter()
-        .flat_map(|payer| (0..each as u64).map(move |seq| wire(&net.sign(payer, seq, &net.people[0], 1))))
+        .flat_map(|payer| {
+            (0..each as u64).map(move |seq| wire(&net.sign(payer, seq, &net.people[0], 1)))
+        })
         .collect();
     payments.truncate(4_000);
     let calls: Vec<&[HexBytes]> = payments.chunks(1_000).collect();
-    // At rest it takes what several calls bring at once. On a busy machine they may come so far apart that they are no burst.
+    // At rest it takes what several calls bring at once. On a busy machine they may come so far
+    // apart that they are no burst.
     let begin = Instant::now();
     let refused = std::thread::scope(|scope| {
-        let two = [calls[0], calls[1]].map(|call| scope.spawn(|| submit(entry, call.to_vec(), WaitFor::Received)));
-        two.into_iter().flat_map(|call| call.join().unwrap()).filter_map(|outcome| outcome.error).collect::<Vec<_>>()
+        let two = [calls[0], calls[1]]
+            .map(|call| scope.spawn(|| submit(entry, call.to_vec(), WaitFor::Received)));
+        two.into_iter()
+            .flat_map(|call| call.join().unwrap())
+            .filter_map(|outcome| outcome.error)
+            .collect::<Vec<_>>()
     });
     let is_burst = begin.elapsed() < Duration::from_micros(RoundTrip::NEAR.wait_us(Wait::Queue));
     assert_eq!(refused.iter().find(|error| is_burst || error.kind != ErrorKind::Overloaded), None);
-    // Buffers, caches and the clients' own memory grow at first; from a quarter of the flood on nothing does.
+    // Buffers, caches and the clients' own memory grow at first; from a quarter of the flood on
+    // nothing does.
     let before = AtomicUsize::new(usize::MAX);
-    let (answered, taken, overloaded) = (AtomicUsize::new(0), AtomicUsize::new(0), AtomicUsize::new(0));
+    let (answered, taken, overloaded) =
+        (AtomicUsize::new(0), AtomicUsize::new(0), AtomicUsize::new(0));
     let (next, most, over) = (AtomicUsize::new(0), AtomicUsize::new(0), AtomicBool::new(false));
     let begin = Instant::now();
     std::thread::scope(|scope| {
@@ -274,17 +312,20 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
                             return;
                         }
                         let call = calls[turn / 1_000 % calls.len()];
-                        let outcomes = match mine.submit_all(call.to_vec(), WaitFor::Received, LONG_MS) {
-                            Ok(outcomes) => outcomes,
-                            // No room for any of them: the call is refused unread.
-                            Err(smt_api::ClientError::Rpc(error)) if error.kind == ErrorKind::Overloaded => {
-                                assert!(error.retryable);
-                                answered.fetch_add(call.len(), Ordering::Relaxed);
-                                overloaded.fetch_add(call.len(), Ordering::Relaxed);
-                                continue;
-                            }
-                            Err(other) => panic!("{other}"),
-                        };
+                        let outcomes =
+                            match mine.submit_all(call.to_vec(), WaitFor::Received, LONG_MS) {
+                                Ok(outcomes) => outcomes,
+                                // No room for any of them: the call is refused unread.
+                                Err(smt_api::ClientError::Rpc(error))
+                                    if error.kind == ErrorKind::Overloaded =>
+                                {
+                                    assert!(error.retryable);
+                                    answered.fetch_add(call.len(), Ordering::Relaxed);
+                                    overloaded.fetch_add(call.len(), Ordering::Relaxed);
+                                    continue;
+                                }
+                                Err(other) => panic!("{other}"),
+                            };
                         assert_eq!(outcomes.len(), call.len());
                         answered.fetch_add(outcomes.len(), Ordering::Relaxed);
                         for outcome in outcomes {
@@ -330,7 +371,8 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
     assert!(taken.load(Ordering::Relaxed) > 0);
     assert!(most.load(Ordering::Relaxed) <= 16_384);
     assert!(grown < 300, "{grown} MiB more in three quarters of the flood");
-    // It recovers: queues empty, a payment is final in a moment, and everything that was taken certifies.
+    // It recovers: queues empty, a payment is final in a moment, and everything that was taken
+    // certifies.
     let signed = net.sign(&net.people[0], 0, &net.people[1], 1);
     net.check_final(&signed, &entry.pay(&signed, WaitFor::Final));
     eventually("empty queues", LONG, || {
@@ -341,8 +383,9 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
     net.check_same_history(2);
 }
 
-/// Clients send one payment after another and wait for none, while the process stands still now and then: each payment is final in the end, or
-/// the node says why not. None may expire, which on a slow machine some would.
+/// Clients send one payment after another and wait for none, while the process stands still now and
+/// then: each payment is final in the end, or the node says why not. None may expire, which on a
+/// slow machine some would.
 #[test]
 #[ignore = "asserts a time: scripts/test release"]
 fn timed_payments_in_order_outlast_a_process_that_stands_still() {
@@ -359,7 +402,8 @@ fn timed_payments_in_order_outlast_a_process_that_stands_still() {
         let clients: Vec<_> = payments
             .iter()
             .map(|payments| {
-                let mine = Endpoint { node: entry.node, client: smt_api::Client::new(entry.client.url()) };
+                let mine =
+                    Endpoint { node: entry.node, client: smt_api::Client::new(entry.client.url()) };
                 scope.spawn(move || {
                     let mut open: Vec<&SignedPayment> = payments.iter().collect();
                     while !open.is_empty() {
@@ -372,8 +416,17 @@ fn timed_payments_in_order_outlast_a_process_that_stands_still() {
                         // The first that is refused, and those after it, are sent again.
                         let (taken, error) = match mine.client.call::<SubmitAll>(&params) {
                             Ok(SubmittedAll { outcomes }) => {
-                                let taken = outcomes.iter().take_while(|outcome| outcome.result.is_some()).count();
-                                (taken, outcomes.into_iter().nth(taken).and_then(|outcome| outcome.error))
+                                let taken = outcomes
+                                    .iter()
+                                    .take_while(|outcome| outcome.result.is_some())
+                                    .count();
+                                (
+                                    taken,
+                                    outcomes
+                                        .into_iter()
+                                        .nth(taken)
+                                        .and_then(|outcome| outcome.error),
+                                )
                             }
                             Err(ClientError::Rpc(error)) => (0, Some(error)),
                             Err(error) => panic!("{error}"),
@@ -395,15 +448,21 @@ fn timed_payments_in_order_outlast_a_process_that_stands_still() {
         }
         clients.into_iter().for_each(|client| client.join().unwrap());
     });
-    let ids: Vec<Hex32> = payments.iter().flatten().map(|signed| signed.payment.id().into()).collect();
+    let ids: Vec<Hex32> =
+        payments.iter().flatten().map(|signed| signed.payment.id().into()).collect();
     let mut ends: BTreeMap<String, usize> = BTreeMap::new();
     for part in ids.chunks(1_000) {
         let stages = eventually("every payment has an end", LONG, || {
             let found = entry.client.call::<GetTransactions>(&ByIds { ids: part.to_vec() });
             let found = found.map_err(|error| error.to_string())?.transactions;
-            let ended = |record: &Transaction| net::is_final(record.stage) || record.reason.is_some();
+            let ended =
+                |record: &Transaction| net::is_final(record.stage) || record.reason.is_some();
             match found.iter().filter(|record| !record.as_ref().is_some_and(ended)).count() {
-                0 => Ok(found.into_iter().flatten().map(|record| record.stage.word().to_owned()).collect::<Vec<_>>()),
+                0 => Ok(found
+                    .into_iter()
+                    .flatten()
+                    .map(|record| record.stage.word().to_owned())
+                    .collect::<Vec<_>>()),
                 open => Err(format!("{open} of {} are open or unknown", part.len())),
             }
         });
@@ -413,7 +472,8 @@ fn timed_payments_in_order_outlast_a_process_that_stands_still() {
     assert!(!ends.contains_key("expired"), "nobody had to wait for long: {ends:?}");
 }
 
-/// A payer's payments go through an endpoint of another shard, more at a time than may wait there: later ones do not keep out earlier ones.
+/// A payer's payments go through an endpoint of another shard, more at a time than may wait there:
+/// later ones do not keep out earlier ones.
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn payments_in_order_pass_through_another_shard() {

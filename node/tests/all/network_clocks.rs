@@ -75,18 +75,27 @@ fn calls_credits_and_global_cuts_go_on_after_two_clocks_were_an_hour_ahead() {
     // The two replicas are a quorum, so they make some cuts with their time.
     let start_us = inside.info().unwrap().time_us.0;
     fs::write(&switch, "").unwrap();
-    inside.wait_until("has the time of its peers", |info| info.time_us.0 > start_us + 3_000_000_000);
+    inside
+        .wait_until("has the time of its peers", |info| info.time_us.0 > start_us + 3_000_000_000);
     inside.wait_epoch(inside.info().unwrap().epoch.0 + 3);
     fs::remove_file(&switch).unwrap();
-    for (_, running) in network.running.iter().filter(|(node, _)| node.shard == wrong && node.replica.0 < 2) {
+    for (_, running) in
+        network.running.iter().filter(|(node, _)| node.shard == wrong && node.replica.0 < 2)
+    {
         running.process.wait_error("the system clock was set back");
     }
     net.of(wrong).for_each(wait_time_ahead);
     net.wait_ready();
 
-    // A client of another shard's node gets the time of the object's shard, and that node accepts its will.
+    // A client of another shard's node gets the time of the object's shard, and that node accepts
+    // its will.
     let mut caller = Caller::new(inside, Rng(1).key());
-    let time_us = outside.client.call::<GetTime>(&ObjectQuery { object: caller.object.clone() }).unwrap().time_us.0;
+    let time_us = outside
+        .client
+        .call::<GetTime>(&ObjectQuery { object: caller.object.clone() })
+        .unwrap()
+        .time_us
+        .0;
     assert!(time_us > outside.info().unwrap().time_us.0 + 3_000_000_000);
     caller.expires_us = time_us + 120_000_000;
     for count in 1..=20 {
@@ -100,29 +109,50 @@ fn calls_credits_and_global_cuts_go_on_after_two_clocks_were_an_hour_ahead() {
 
     // Money leaves the shard and enters it.
     for (from, to) in [(wrong, other), (other, wrong)] {
-        let (signed, receiver) = (net.sign(net.person(from, 0), 0, net.person(to, 1), 5), net.of(to).last().unwrap());
+        let (signed, receiver) =
+            (net.sign(net.person(from, 0), 0, net.person(to, 1), 5), net.of(to).last().unwrap());
         outside.pay(&signed, WaitFor::Final);
         let final_epoch = receiver.info().unwrap().epoch.0;
         outside.pay(&signed, WaitFor::Credited);
         let credited_epoch = eventually("the epoch of the credit", LONG, || {
-            receiver.transaction(signed.payment.id()).ok().and_then(|found| found.credited_epoch).ok_or("none")
+            receiver
+                .transaction(signed.payment.id())
+                .ok()
+                .and_then(|found| found.credited_epoch)
+                .ok_or("none")
         });
-        assert!(credited_epoch.0 <= final_epoch + 10, "final in epoch {final_epoch}, credited in {credited_epoch}");
+        assert!(
+            credited_epoch.0 <= final_epoch + 10,
+            "final in epoch {final_epoch}, credited in {credited_epoch}"
+        );
     }
-    assert!(time_us > outside.info().unwrap().time_us.0 + 3_000_000_000, "the receiver has kept its own time");
+    assert!(
+        time_us > outside.info().unwrap().time_us.0 + 3_000_000_000,
+        "the receiver has kept its own time"
+    );
 
-    // All replicas agree on a global cut that has a new header of the shard, and provers can fetch that header.
+    // All replicas agree on a global cut that has a new header of the shard, and provers can fetch
+    // that header.
     let epoch = inside.info().unwrap().epoch.0;
     eventually("a common global cut with a new header of the shard", LONG, || {
         let newest = outside.cut(None).map_err(|error| error.to_string())?;
         let cut = net.common_cut(newest.round.0 - 1)?;
         let query = SnapshotQuery { shard: wrong.into(), epoch: None, round: Some(cut.round) };
-        let served = outside.client.call::<GetSnapshot>(&query).map_err(|error| error.to_string())?;
-        let is_right = cut.open == 1 && cut.parts[2].epoch.0 > epoch && served.epoch == cut.parts[2].epoch;
-        if is_right { Ok(()) } else { Err(format!("{cut:?}, with the header of epoch {}", served.epoch)) }
+        let served =
+            outside.client.call::<GetSnapshot>(&query).map_err(|error| error.to_string())?;
+        let is_right =
+            cut.open == 1 && cut.parts[2].epoch.0 > epoch && served.epoch == cut.parts[2].epoch;
+        if is_right {
+            Ok(())
+        } else {
+            Err(format!("{cut:?}, with the header of epoch {}", served.epoch))
+        }
     });
     for running in network.running.values() {
-        assert!(running.process.errors().matches("the system clock was set back").count() <= 1, "it restarts once");
+        assert!(
+            running.process.errors().matches("the system clock was set back").count() <= 1,
+            "it restarts once"
+        );
     }
 }
 
@@ -131,10 +161,12 @@ fn calls_credits_and_global_cuts_go_on_after_two_clocks_were_an_hour_ahead() {
 fn a_development_network_follows_its_clock_back() {
     let _turn = turn();
     let folder = tempfile::tempdir().unwrap();
-    let (library, switch) = (preload::compile("wrongclock"), folder.path().join("the clock is wrong"));
+    let (library, switch) =
+        (preload::compile("wrongclock"), folder.path().join("the clock is wrong"));
     fs::write(&switch, "").unwrap();
     let prepare = |command: &mut Command| ahead_while(command, &library, &switch);
-    let mut process = Process::on(&folder.path().join("state"), &["--shards", "1", "--prove=false"], prepare);
+    let mut process =
+        Process::on(&folder.path().join("state"), &["--shards", "1", "--prove=false"], prepare);
     let net = Process::net(&process.ready());
     let endpoint = &net.endpoints[0];
     fs::remove_file(&switch).unwrap();
@@ -142,11 +174,16 @@ fn a_development_network_follows_its_clock_back() {
     net.endpoints.iter().for_each(wait_time_ahead);
     net.wait_ready();
 
-    assert_eq!(Caller::new(endpoint, Rng(1).key()).call(endpoint, "add", &json!(["calls", 1])).0, json!(1));
+    assert_eq!(
+        Caller::new(endpoint, Rng(1).key()).call(endpoint, "add", &json!(["calls", 1])).0,
+        json!(1)
+    );
     let epoch = endpoint.info().unwrap().epoch;
-    eventually("a global cut with a new header of the only shard", LONG, || match endpoint.cut(None) {
-        Ok(cut) if cut.open == 1 && cut.epoch > epoch => Ok(()),
-        other => Err(format!("{other:?}")),
+    eventually("a global cut with a new header of the only shard", LONG, || {
+        match endpoint.cut(None) {
+            Ok(cut) if cut.open == 1 && cut.epoch > epoch => Ok(()),
+            other => Err(format!("{other:?}")),
+        }
     });
     process.stop(Signal::INT);
 }

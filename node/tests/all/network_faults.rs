@@ -13,7 +13,8 @@ use std::time::{Duration, Instant};
 fn caught_up(local: &Local, back: NodeId) {
     let begin = Instant::now();
     let net = &local.net;
-    let others: Vec<NodeId> = net.of(back.shard).map(|endpoint| endpoint.node).filter(|other| *other != back).collect();
+    let others: Vec<NodeId> =
+        net.of(back.shard).map(|endpoint| endpoint.node).filter(|other| *other != back).collect();
     eventually(&format!("{back} at the epoch and root of its shard"), LONG, || {
         let mine = local.head(back).ok_or("it is stopped")?;
         let theirs: Vec<_> = others.iter().filter_map(|other| local.head(*other)).collect();
@@ -52,7 +53,9 @@ fn stop_each_replica(times: Times) {
         let mut in_hand = Vec::new();
         for _ in 0..5 {
             let signed = net.sign(payer, seq, neighbour, 1);
-            entry.submit(&signed, WaitFor::Received, LONG_MS).unwrap_or_else(|error| panic!("{victim}: {error}"));
+            entry
+                .submit(&signed, WaitFor::Received, LONG_MS)
+                .unwrap_or_else(|error| panic!("{victim}: {error}"));
             (seq, paid_near) = (seq + 1, paid_near + 1);
             in_hand.push(signed);
         }
@@ -62,21 +65,33 @@ fn stop_each_replica(times: Times) {
         for signed in &in_hand {
             net.check_final(signed, &helper.pay(signed, WaitFor::Final));
         }
-        // For several epochs: inside the shard, out of it, and into it; the slot of the stopped proposer costs a view change.
+        // For several epochs: inside the shard, out of it, and into it; the slot of the stopped
+        // proposer costs a view change.
         let from_epoch = local.head(helper.node).unwrap().0;
         while local.head(helper.node).unwrap().0 < from_epoch + 5 {
             let near = net.sign(payer, seq, neighbour, 1);
             let out = net.sign(payer, seq + 1, far_payee, 1);
             let into = net.sign(far_payer, far_seq, neighbour, 1);
-            for (signed, wait) in [(&near, WaitFor::Final), (&out, WaitFor::Credited), (&into, WaitFor::Credited)] {
+            for (signed, wait) in
+                [(&near, WaitFor::Final), (&out, WaitFor::Credited), (&into, WaitFor::Credited)]
+            {
                 let begin = Instant::now();
-                net.endpoints.iter().find(|endpoint| endpoint.node != victim).unwrap().pay(signed, wait);
-                times.check("a payment with one replica down", begin.elapsed(), Duration::from_secs(15));
+                net.endpoints
+                    .iter()
+                    .find(|endpoint| endpoint.node != victim)
+                    .unwrap()
+                    .pay(signed, wait);
+                times.check(
+                    "a payment with one replica down",
+                    begin.elapsed(),
+                    Duration::from_secs(15),
+                );
             }
             (seq, far_seq) = (seq + 2, far_seq + 1);
             (paid_near, paid_far, got) = (paid_near + 1, paid_far + 1, got + 1);
         }
-        // The faucet answers although one of the shard's replicas, perhaps the one that would pay, is gone.
+        // The faucet answers although one of the shard's replicas, perhaps the one that would pay,
+        // is gone.
         for endpoint in net.endpoints.iter().filter(|endpoint| endpoint.node != victim).take(4) {
             endpoint.faucet(far_payee, None);
         }
@@ -115,7 +130,12 @@ fn two_stopped_stall_with_a_retryable_error_until_one_is_back() {
     // At the shard's own endpoint and at another shard's: the same clear answer.
     for endpoint in [net.at(left), net.at(node(shards[0], 0)), net.at(node(shards[1], 2))] {
         let refused = endpoint.submit(&signed, WaitFor::Final, 2_000).unwrap_err();
-        assert_eq!(refused.kind(), Some(ErrorKind::ShardUnavailable), "{}: {refused}", endpoint.node);
+        assert_eq!(
+            refused.kind(),
+            Some(ErrorKind::ShardUnavailable),
+            "{}: {refused}",
+            endpoint.node
+        );
         assert!(refused.retryable(), "{}: {refused}", endpoint.node);
         println!("{}: {refused}", endpoint.node);
     }
@@ -126,12 +146,21 @@ fn two_stopped_stall_with_a_retryable_error_until_one_is_back() {
     net.endpoints[4].pay(&elsewhere, WaitFor::Credited);
     // What was final before is still answered, however long the shard stalls.
     for endpoint in [net.at(left), &net.endpoints[0]] {
-        assert_eq!(net.verify(&endpoint.receipt(before.payment.id()).unwrap()).unwrap().payment(), &before);
+        assert_eq!(
+            net.verify(&endpoint.receipt(before.payment.id()).unwrap()).unwrap().payment(),
+            &before
+        );
     }
-    // The faucet finishes the payments that it has signed, and tells their clients not to ask again.
+    // The faucet finishes the payments that it has signed, and tells their clients not to ask
+    // again.
     let [one, other] = [1, 2].map(|seed| Person::in_shard(&mut Rng(seed), shard));
     for person in [&one, &other] {
-        let wish = Faucet { address: person.text(), amount: Some(Decimal(9)), wait: None, timeout_ms: Some(200) };
+        let wish = Faucet {
+            address: person.text(),
+            amount: Some(Decimal(9)),
+            wait: None,
+            timeout_ms: Some(200),
+        };
         let refused = net.at(left).client.call::<CallFaucet>(&wish).unwrap_err();
         assert!(refused.kind() == Some(ErrorKind::Timeout) && !refused.retryable(), "{refused}");
     }

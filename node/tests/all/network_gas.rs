@@ -16,18 +16,24 @@ struct User<'a> {
 
 impl<'a> User<'a> {
     fn without_money(net: &'a Net) -> User<'a> {
-        User { endpoint: &net.endpoints[0], wallet: tempfile::tempdir().unwrap(), flags: Vec::new() }
+        User {
+            endpoint: &net.endpoints[0],
+            wallet: tempfile::tempdir().unwrap(),
+            flags: Vec::new(),
+        }
     }
 
     fn funded(net: &'a Net, index: usize) -> User<'a> {
         let user = User::without_money(net);
-        let (file, key) = (user.wallet.path().join("own.key"), &net.person(ShardAddress::ROOT, index).key);
+        let (file, key) =
+            (user.wallet.path().join("own.key"), &net.person(ShardAddress::ROOT, index).key);
         smt_base::durable::create(&file, hex::encode(key.seed()).as_bytes()).unwrap();
         User { flags: vec!["--key-file".into(), file.to_str().unwrap().into()], ..user }
     }
 
     fn run(&self, line: &str) -> Value {
-        let words: Vec<&str> = line.split(' ').chain(self.flags.iter().map(String::as_str)).collect();
+        let words: Vec<&str> =
+            line.split(' ').chain(self.flags.iter().map(String::as_str)).collect();
         object(self.endpoint, &self.wallet, &words)
     }
 
@@ -39,7 +45,9 @@ impl<'a> User<'a> {
 
     fn command(&self, line: &str) -> Command {
         let mut command = Command::new(PROGRAM);
-        command.args(["object", "--rpc", self.endpoint.client.url(), "--wallet-dir"]).arg(self.wallet.path());
+        command
+            .args(["object", "--rpc", self.endpoint.client.url(), "--wallet-dir"])
+            .arg(self.wallet.path());
         command.args(line.split(' ')).args(&self.flags);
         command
     }
@@ -69,7 +77,11 @@ fn number(value: &Value) -> u64 {
 /// Runs a test with a network and its fee.
 fn on_a_priced_network(test: impl FnOnce(&Net, u64)) {
     let (_turn, state) = (turn(), tempfile::tempdir().unwrap());
-    let mut process = Process::on(state.path(), &["--shards", "1", "--epoch-ms", "200", "--public-limits"], |_| {});
+    let mut process = Process::on(
+        state.path(),
+        &["--shards", "1", "--epoch-ms", "200", "--public-limits"],
+        |_| {},
+    );
     let net = Process::net(&process.ready());
     test(&net, net.endpoints[0].info().unwrap().limits.prices.unwrap().fee.0);
 }
@@ -78,12 +90,23 @@ fn on_a_priced_network(test: impl FnOnce(&Net, u64)) {
 #[ignore = "slow: scripts/test networks"]
 fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
     on_a_priced_network(|net, fee| {
-        let (owner, payer, guest) = (User::funded(net, 0), User::funded(net, 1), User::without_money(net));
-        let balance = || net.endpoints[0].account(net.person(ShardAddress::ROOT, 0)).unwrap().balance.0;
-        let (start, publish) = (balance(), format!("publish {} --yes", module("counter").display()));
+        let (owner, payer, guest) =
+            (User::funded(net, 0), User::funded(net, 1), User::without_money(net));
+        let balance =
+            || net.endpoints[0].account(net.person(ShardAddress::ROOT, 0)).unwrap().balance.0;
+        let (start, publish) =
+            (balance(), format!("publish {} --yes", module("counter").display()));
         let least = 64 * fee;
-        assert!(owner.fails(&format!("{publish} --gas {}", least - 1), "usage").contains(&format!("at least {least}")));
-        assert!(owner.fails(&format!("{publish} --gas {start}"), "insufficient_funds").contains("not of gas"));
+        assert!(
+            owner
+                .fails(&format!("{publish} --gas {}", least - 1), "usage")
+                .contains(&format!("at least {least}"))
+        );
+        assert!(
+            owner
+                .fails(&format!("{publish} --gas {start}"), "insufficient_funds")
+                .contains("not of gas")
+        );
         assert_eq!(balance(), start, "not even the storage was bought");
 
         // An interrupted command leaves what it has bought with the key, like this.
@@ -92,7 +115,9 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         assert_eq!(balance(), before, "the key had all that it needs");
         assert_eq!(made["gas"]["calls"], json!({ "members": "20000", "guests": "10000" }));
         let counter = text(&made["object"]);
-        let (add, gas) = (format!("call {counter} add 2"), || guest.done(&format!("show {counter}"))["gas"].clone());
+        let (add, gas) = (format!("call {counter} add 2"), || {
+            guest.done(&format!("show {counter}"))["gas"].clone()
+        });
 
         let simulated = guest.done(&format!("{add} --simulate"));
         assert_eq!((&simulated["answer"], number(&gas()["balance"])), (&json!(2), 2_000 * FEE_GAS));
@@ -111,7 +136,10 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         let (own, left) = (format!("{add} --own-gas"), gas()["balance"].clone());
         assert!(guest.fails(&format!("{own} --yes"), "insufficient_funds").contains("--gas"));
         payer.fails(&own, "usage");
-        assert_eq!((&payer.done(&format!("{own} --yes"))["answer"], &gas()["balance"]), (&json!(4), &left));
+        assert_eq!(
+            (&payer.done(&format!("{own} --yes"))["answer"], &gas()["balance"]),
+            (&json!(4), &left)
+        );
 
         assert!(guest.fails("call table put colour red", "no_gas").contains("object fund"));
         payer.done("call table put colour red --own-gas");
@@ -120,7 +148,8 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         guest.done("call table put shape round");
 
         owner.done(&format!("release {counter} --gas"));
-        let (refusal, refill) = (owner.fails(&add, "no_gas"), format!("object fund {counter} --gas {}", 2_000 * fee));
+        let (refusal, refill) =
+            (owner.fails(&add, "no_gas"), format!("object fund {counter} --gas {}", 2_000 * fee));
         assert!(refusal.contains(&refill) && refusal.matches(" pay ").count() == 1, "{refusal}");
         assert!(text(&warning(&owner)).contains(&refill));
         assert!(owner.prints(&format!("fund {counter}")).1.contains("<--units <N>|--gas <MONEY>>"));
@@ -158,7 +187,8 @@ fn objects_of_others_pay_for_a_program_so_its_publisher_gets_everything_back() {
         assert_eq!((&left["quota"]["units"], &left["gas"]["balance"]), (&json!(0), &json!("0")));
         publisher.done(&format!("call {copy} set_name Ann"));
 
-        // The first object has no gas for its conversion. The second one is upgraded to a program of another key.
+        // The first object has no gas for its conversion. The second one is upgraded to a program
+        // of another key.
         other.done(&format!("publish {chat2} --upgrade {room} --yes"));
         assert!(number(&other.done(&format!("show {room}"))["gas"]["balance"]) >= CALL_GAS);
         let second = publisher.done(&format!("create {program} --units 2 --yes"));
@@ -167,7 +197,10 @@ fn objects_of_others_pay_for_a_program_so_its_publisher_gets_everything_back() {
         let gas = number(&other.done(&format!("show {copy}"))["gas"]["balance"]);
         let (_, removed) = other.prints(&format!("remove {copy} --yes"));
         let key = other.done("show");
-        assert!(removed.contains(&format!("object remove {}", text(&key["quota"]["programs"][0]))), "{removed}");
+        assert!(
+            removed.contains(&format!("object remove {}", text(&key["quota"]["programs"][0]))),
+            "{removed}"
+        );
         assert!(number(&key["gas"]["balance"]) > gas, "a key with a program keeps the gas: {key}");
         assert!(number(&other.done("release --gas")["paid"]) > gas / FEE_GAS * fee);
     });
@@ -182,13 +215,18 @@ fn a_user_learns_that_a_rate_or_the_storage_runs_out() {
         let counter = text(&made["object"]);
         let add = format!("call {counter} add 1");
 
-        // At this rate, one call takes about ten seconds to repay, and the burst covers only the first.
+        // At this rate, one call takes about ten seconds to repay, and the burst covers only the
+        // first.
         let cost = number(&guest.done(&format!("{add} --simulate"))["gas"]);
         owner.done(&format!("sponsor {counter} --guests {}", cost / 10));
         let hasty = format!("{add} --timeout 3");
-        let refused = (0..9).map(|_| guest.run(&hasty)).find(|answer| answer["ok"] == false).unwrap();
+        let refused =
+            (0..9).map(|_| guest.run(&hasty)).find(|answer| answer["ok"] == false).unwrap();
         assert!(refused["kind"] == "rate_used_up" && refused["retryable"] == true, "{refused}");
-        assert!(refused["retry_after_ms"].is_u64() && text(&refused["message"]).contains("Repeat the command in"));
+        assert!(
+            refused["retry_after_ms"].is_u64()
+                && text(&refused["message"]).contains("Repeat the command in")
+        );
         guest.done(&add);
         let (code, printed) = guest.prints(&add);
         assert!(code == Some(0) && printed.contains("Waiting up to 30 s"), "{printed}");
@@ -198,7 +236,8 @@ fn a_user_learns_that_a_rate_or_the_storage_runs_out() {
         let is_flagged = || owner.prints(&format!("show {room}")).1.contains("nearly full");
         assert!(!is_flagged());
         let post = format!("call {room} post {}", "x".repeat(500));
-        let refused = (0..99).map(|_| owner.run(&post)).find(|answer| answer["ok"] == false).unwrap();
+        let refused =
+            (0..99).map(|_| owner.run(&post)).find(|answer| answer["ok"] == false).unwrap();
         assert!(refused["kind"] == "state_full" && is_flagged(), "{refused}");
     });
 }
@@ -207,7 +246,8 @@ fn a_user_learns_that_a_rate_or_the_storage_runs_out() {
 #[ignore = "slow: scripts/test networks"]
 fn a_repeated_purchase_continues_a_payment_whose_money_has_left() {
     on_a_priced_network(|net, fee| {
-        let balance = || net.endpoints[0].account(net.person(ShardAddress::ROOT, 0)).unwrap().balance.0;
+        let balance =
+            || net.endpoints[0].account(net.person(ShardAddress::ROOT, 0)).unwrap().balance.0;
         let (user, fund) = (User::funded(net, 0), format!("fund --gas {} --yes", balance() - fee));
         // A command that cannot print its outcome leaves the payment open in the journal.
         let full = std::fs::File::create("/dev/full").unwrap();

@@ -1,4 +1,5 @@
-//! The hierarchy with real replicas: some dead, a whole shard dead, and questions about any triangle.
+//! The hierarchy with real replicas: some dead, a whole shard dead, and questions about any
+//! triangle.
 
 use crate::support::join::{Home, Network, SEED};
 use crate::support::net::{Endpoint, LONG, Net, Process, eventually, turn};
@@ -10,8 +11,9 @@ use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 use std::time::Duration;
 
-/// Waits until all endpoints have equal cuts of three later rounds, with `open` silent shards. Returns the last. Not of the next rounds: the
-/// last header of a shard may reach some of the others first.
+/// Waits until all endpoints have equal cuts of three later rounds, with `open` silent shards.
+/// Returns the last. Not of the next rounds: the last header of a shard may reach some of the
+/// others first.
 fn goes_on(net: &Net, open: u32) -> GlobalCut {
     let start = net.endpoints[0].cut(None).unwrap().round.0;
     let mut cuts = Vec::new();
@@ -42,7 +44,8 @@ fn cuts_go_on_without_a_replica_of_each_shard_and_without_a_shard() {
     net.endpoints[3].pay(&net.sign(payer, 0, payee, 5), WaitFor::Credited);
 
     // The whole last shard.
-    let last: Vec<NodeId> = network.running.keys().copied().filter(|node| node.shard == shards[2]).collect();
+    let last: Vec<NodeId> =
+        network.running.keys().copied().filter(|node| node.shard == shards[2]).collect();
     last.iter().for_each(|node| drop(network.running.remove(node)));
     killed.extend(&last);
     let left: Vec<Endpoint> =
@@ -58,7 +61,9 @@ fn cuts_go_on_without_a_replica_of_each_shard_and_without_a_shard() {
     // It comes back.
     let bootnode = network.running.values().next().unwrap().peer.clone();
     for node in last {
-        network.running.insert(node, crate::support::join::Running::start(home.run(node, &[&bootnode])));
+        network
+            .running
+            .insert(node, crate::support::join::Running::start(home.run(node, &[&bootnode])));
     }
     let back = goes_on(&network.net(), 0);
     assert!(back.parts[2].epoch > without.parts[2].epoch);
@@ -68,12 +73,16 @@ fn cuts_go_on_without_a_replica_of_each_shard_and_without_a_shard() {
 #[ignore = "needs optimised code: scripts/test release"]
 fn large_network_shows_every_triangle_at_every_node() {
     let _turn = turn();
-    let mut process = Process::start(&["--rpc-port", "0", "--shards", "9", "--epoch-ms", "2000"], |_| {});
+    let mut process =
+        Process::start(&["--rpc-port", "0", "--shards", "9", "--epoch-ms", "2000"], |_| {});
     let line = process.ready();
     let net = Process::net(&line);
     net.check_hierarchy();
     let ask = |endpoint: &Endpoint, round: Decimal<u64>, triangle: ShardAddress| {
-        endpoint.client.call::<GetGlobalCut>(&GlobalCutQuery { round: Some(round), triangle: Some(triangle.into()) })
+        endpoint.client.call::<GetGlobalCut>(&GlobalCutQuery {
+            round: Some(round),
+            triangle: Some(triangle.into()),
+        })
     };
     eventually("the triads of a round at every node", LONG, || {
         let cut = net.endpoints[0].cut(None).map_err(|error| error.to_string())?;

@@ -10,8 +10,18 @@ use smt_api::wire::Decimal;
 use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 
-fn history(net: &Net, at: NodeId, person: &Person, after: Option<&str>) -> Result<History, ClientError> {
-    let query = AccountHistory { address: person.text(), limit: None, before: None, after: after.map(str::to_owned) };
+fn history(
+    net: &Net,
+    at: NodeId,
+    person: &Person,
+    after: Option<&str>,
+) -> Result<History, ClientError> {
+    let query = AccountHistory {
+        address: person.text(),
+        limit: None,
+        before: None,
+        after: after.map(str::to_owned),
+    };
     net.at(at).client.call::<GetAccountHistory>(&query)
 }
 
@@ -65,7 +75,8 @@ fn a_node_without_histories_forwards_or_refuses_and_hides_no_gap() {
     restart(full, false);
     eventually("the error names the setting", LONG, || match history(&net, lean, &bob, None) {
         Err(error)
-            if error.kind() == Some(ErrorKind::NotAvailable) && error.to_string().contains("account_histories") =>
+            if error.kind() == Some(ErrorKind::NotAvailable)
+                && error.to_string().contains("account_histories") =>
         {
             Ok(())
         }
@@ -76,5 +87,8 @@ fn a_node_without_histories_forwards_or_refuses_and_hides_no_gap() {
     restart(lean, true);
     pay(&net, lean, &alice, 2, &bob);
     assert!(wait_for_seqs(&net, lean, &bob, &[2]).first_epoch.is_some());
-    assert_eq!(history(&net, lean, &bob, first.next.as_deref()).unwrap_err().kind(), Some(ErrorKind::Pruned));
+    assert_eq!(
+        history(&net, lean, &bob, first.next.as_deref()).unwrap_err().kind(),
+        Some(ErrorKind::Pruned)
+    );
 }

@@ -1,4 +1,5 @@
-//! Processes find each other without an address book, through one bootnode and with ports chosen by the system.
+//! Processes find each other without an address book, through one bootnode and with ports chosen by
+//! the system.
 
 use crate::support::join::{BALANCE, HERE, Home, Network, Running, SEED, meshed, pay};
 use crate::support::net::{Endpoint, LONG, Net, Process, eventually, node, smt, turn};
@@ -14,7 +15,8 @@ fn nine_processes_find_each_other_through_one_and_again_without_it() {
     let (payer, payee) = (net.person(shards[0], 0).clone(), net.person(shards[2], 1).clone());
     pay(&net, node(shards[1], 1), &payer, 0, &payee);
 
-    // The bootnode is gone. Somebody else restarts, on another port, and finds the others by what it has kept; they find it.
+    // The bootnode is gone. Somebody else restarts, on another port, and finds the others by what
+    // it has kept; they find it.
     let (bootnode, moved) = (nodes[0], nodes[4]);
     network.running.remove(&bootnode).unwrap().process.kill();
     let before = network.running.remove(&moved).unwrap();
@@ -38,7 +40,10 @@ fn a_replica_that_comes_with_a_new_identity_takes_its_place() {
     let nodes = home.nodes();
     let own = home.init(nodes[2]);
     let mut network = Network::start(&home);
-    assert!(network.running[&nodes[2]].peer.ends_with(&own), "the identity in the state directory counts");
+    assert!(
+        network.running[&nodes[2]].peer.ends_with(&own),
+        "the identity in the state directory counts"
+    );
     network.wait_meshed();
     let net = network.net();
     let [alice, bob] = net.pair(ShardAddress::ROOT);
@@ -77,15 +82,19 @@ fn a_node_of_another_genesis_ends_and_both_name_both_hashes() {
     let errors = foreign.errors();
     let why = errors.lines().find(|line| line.starts_with("error:")).unwrap_or_default();
     assert!(
-        why.contains("no bootnode belongs to this network") && why.contains(&ours) && why.contains(&theirs),
+        why.contains("no bootnode belongs to this network")
+            && why.contains(&ours)
+            && why.contains(&theirs),
         "{errors}"
     );
     println!("{why}");
     eventually("the bootnode's log names both", LONG, || {
         let log = bootnode.errors();
-        let named = log
-            .lines()
-            .any(|line| line.contains("disconnected from a peer") && line.contains(&ours) && line.contains(&theirs));
+        let named = log.lines().any(|line| {
+            line.contains("disconnected from a peer")
+                && line.contains(&ours)
+                && line.contains(&theirs)
+        });
         if named { Ok(()) } else { Err(log) }
     });
     // It goes on: one of its own network joins.
@@ -114,9 +123,12 @@ fn what_says_nothing_of_where_to_go_is_refused() {
         Process::spawn(command)
     };
     with(&["--listen", "/ip4/0.0.0.0/tcp/0"]).refused(&["--announce"]);
-    with(&["--listen", HERE, "--bootnode", "/ip4/127.0.0.1/tcp/9400"]).refused(&["bootnodes", "/p2p/PEER"]);
-    with(&["--listen", HERE, "--announce", "/ip4/10.0.0.1/tcp/0"]).refused(&["announce", "1 to 65535"]);
-    with(&["--listen", HERE, "--announce", "/ip4/0.0.0.0/tcp/9400"]).refused(&["announce", "others can dial"]);
+    with(&["--listen", HERE, "--bootnode", "/ip4/127.0.0.1/tcp/9400"])
+        .refused(&["bootnodes", "/p2p/PEER"]);
+    with(&["--listen", HERE, "--announce", "/ip4/10.0.0.1/tcp/0"])
+        .refused(&["announce", "1 to 65535"]);
+    with(&["--listen", HERE, "--announce", "/ip4/0.0.0.0/tcp/9400"])
+        .refused(&["announce", "others can dial"]);
     assert!(!home.state(first).exists(), "a refusal makes nothing");
     home.permit_once(first);
     // Nobody given to go to, or nobody who could come: it runs, and says so.

@@ -31,7 +31,11 @@ fn watchers_share_a_getter_until_it_asks_for_its_caller() {
     };
     let mut public = watch("general");
     alice.call(at, POST, &json!(["general", "hello"]));
-    assert!(public.iter_mut().all(|socket| notification(socket).to_string().contains(&hex::encode("hello"))));
+    assert!(
+        public
+            .iter_mut()
+            .all(|socket| notification(socket).to_string().contains(&hex::encode("hello")))
+    );
     assert_eq!(metric(at, RUNS), 2);
 
     // While the channel does not exist, the getter does not ask who calls.
@@ -50,16 +54,24 @@ fn watchers_share_a_getter_until_it_asks_for_its_caller() {
         socket.send(1, "smt_readObject", read.clone());
         socket.next()["error"]["data"]["kind"].clone()
     });
-    assert_eq!((json!(errors), metric(at, RUNS)), (json!([null, "refused", "login_required"]), runs));
+    assert_eq!(
+        (json!(errors), metric(at, RUNS)),
+        (json!([null, "refused", "login_required"]), runs)
+    );
 
-    // The Rust client logs in with the key that it is given, and the original connection stays anonymous.
+    // The Rust client logs in with the key that it is given, and the original connection stays
+    // anonymous.
     let connection = Connection::new([at.client.url()]).unwrap();
     let [member, stranger] = keys.clone().map(|key| connection.with_login(&Key::from(key)));
-    let errors =
-        [member, stranger, connection].map(|reader| reader.call("smt_readObject", &read).err().map(|error| error.kind));
+    let errors = [member, stranger, connection]
+        .map(|reader| reader.call("smt_readObject", &read).err().map(|error| error.kind));
     assert_eq!(json!(errors), json!([null, "no_such_channel", "login_required"]));
 
-    alice.call(at, INVITE, &("plans", ciborium::Value::Bytes(keys[1].public().address().0.to_vec())));
+    alice.call(
+        at,
+        INVITE,
+        &("plans", ciborium::Value::Bytes(keys[1].public().address().0.to_vec())),
+    );
     assert_eq!(answer(&mut other)[0], json!([]));
 }
 
@@ -85,19 +97,25 @@ fn wills_run_when_their_connection_breaks_falls_silent_or_loses_its_node() {
     let put = |lane, key: &str| Caller { lane, ..caller.clone() }.sign("put", &json!([key, ""]));
     let expect = |keys: &[&str]| {
         let wanted: Value = keys.iter().map(|key| json!([key, ""])).collect();
-        eventually("the wills have run", LONG, || match at.read(&caller.object, "list", &json!(["", 10])) {
-            found if found == wanted => Ok(()),
-            found => Err(found),
+        eventually("the wills have run", LONG, || {
+            match at.read(&caller.object, "list", &json!(["", 10])) {
+                found if found == wanted => Ok(()),
+                found => Err(found),
+            }
         });
     };
 
     let (mut socket, broken) = (Socket::open(at.client.url()), put(1, "broken"));
     assert_eq!(set_will(&mut socket, "0", Some(&put(2, "replaced"))), 1);
     assert_eq!(set_will(&mut socket, "1", Some(&put(3, "withdrawn"))), 2);
-    (2..WILLS_MAX).for_each(|name| assert_eq!(set_will(&mut socket, &name.to_string(), Some(&broken)), name + 1));
+    (2..WILLS_MAX).for_each(|name| {
+        assert_eq!(set_will(&mut socket, &name.to_string(), Some(&broken)), name + 1)
+    });
     assert_eq!(set_will(&mut socket, "more", Some(&broken)), "too_many_wills");
     assert_eq!(set_will(&mut socket, "0", Some(&broken)), WILLS_MAX);
-    (1..WILLS_MAX).for_each(|name| assert_eq!(set_will(&mut socket, &name.to_string(), None), WILLS_MAX - name));
+    (1..WILLS_MAX).for_each(|name| {
+        assert_eq!(set_will(&mut socket, &name.to_string(), None), WILLS_MAX - name)
+    });
     let by = |caller: Caller| caller.sign("put", &json!(["bad", ""]));
     for (will, kind) in [
         (SignedOperation { signature: Signature([1; 64]), ..broken }, "bad_signature"),

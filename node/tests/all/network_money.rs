@@ -2,12 +2,16 @@
 
 use crate::network_programs::{module, object, publish};
 use crate::support::load::crashes;
-use crate::support::net::{Caller, Endpoint, LONG, Local, Net, Person, Process, Rng, eventually, node, seed, turn};
+use crate::support::net::{
+    Caller, Endpoint, LONG, Local, Net, Person, Process, Rng, eventually, node, seed, turn,
+};
 use crate::support::times::Times;
 use ciborium::Value;
 use serde_json::json;
 use smt_api::methods;
-use smt_api::schema::{ByAddress, Direction, OperationQuery, OperationRecord, OperationsQuery, Origin, WaitFor};
+use smt_api::schema::{
+    ByAddress, Direction, OperationQuery, OperationRecord, OperationsQuery, Origin, WaitFor,
+};
 use smt_api::wire::AddressText;
 use smt_types::{Address, Bounded, Payment, ShardAddress, SignedPayment};
 use std::time::{Duration, Instant, SystemTime};
@@ -25,7 +29,14 @@ fn now_ms() -> u64 {
 }
 
 /// A payment to an object.
-fn payment(net: &Net, payer: &Person, seq: u64, to: &AddressText, amount: u64, memo: &str) -> SignedPayment {
+fn payment(
+    net: &Net,
+    payer: &Person,
+    seq: u64,
+    to: &AddressText,
+    amount: u64,
+    memo: &str,
+) -> SignedPayment {
     let (payee, memo) = (address(to), Bounded::truncated(memo.into()));
     Payment { payee, memo, ..net.sign(payer, seq, payer, amount).payment }.sign(&payer.key)
 }
@@ -35,7 +46,8 @@ fn caller(endpoint: &Endpoint, person: &Person, object: &AddressText) -> Caller 
 }
 
 fn balance(endpoint: &Endpoint, address: &AddressText) -> u64 {
-    let ask = || endpoint.client.call::<methods::GetAccount>(&ByAddress { address: address.clone() });
+    let ask =
+        || endpoint.client.call::<methods::GetAccount>(&ByAddress { address: address.clone() });
     eventually("an account", LONG, ask).balance.0
 }
 
@@ -54,8 +66,10 @@ fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
     let (net, wallet) = (&local.net, tempfile::tempdir().unwrap());
     let [home, away] = [0, 1].map(|index| net.shards()[index]);
     let (seller, buyer) = (net.person(home, 0).clone(), net.person(away, 0).clone());
-    let (escrow, at) = (publish(net.at(node(home, 1)), &wallet, "escrow"), &net.at(node(away, 0)).clone());
-    let stage = |deal| object(at, &wallet, &["call", &escrow.0, "deal", deal])["answer"]["stage"].take();
+    let (escrow, at) =
+        (publish(net.at(node(home, 1)), &wallet, "escrow"), &net.at(node(away, 0)).clone());
+    let stage =
+        |deal| object(at, &wallet, &["call", &escrow.0, "deal", deal])["answer"]["stage"].take();
     let (start, mut buying) = (balance(at, &buyer.text()), caller(at, &buyer, &escrow));
 
     buying.call(at, "2", &(bytes(&seller.address), 100, 3_600));
@@ -76,20 +90,34 @@ fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
     expect((json!("Refunded"), 0), || (stage("1"), balance(at, &escrow)));
 
     let query = OperationsQuery { object: escrow.clone(), from: None, before: None, limit: None };
-    let all = eventually("operations", LONG, || at.client.call::<methods::GetOperations>(&query)).operations;
-    let spent = |ran: &OperationRecord| ran.sent.iter().flatten().map(|sent| sent.amount.0).sum::<u64>();
+    let all = eventually("operations", LONG, || at.client.call::<methods::GetOperations>(&query))
+        .operations;
+    let spent =
+        |ran: &OperationRecord| ran.sent.iter().flatten().map(|sent| sent.amount.0).sum::<u64>();
     let found: Vec<_> = all.iter().map(|ran| (ran.origin, spent(ran))).collect();
     let (signed, paid) = (Origin::Signed, Origin::Payment);
     assert_eq!(
         found,
-        [(signed, 0), (paid, 99), (paid, 0), (signed, 100), (signed, 0), (paid, 0), (Origin::Schedule, 70)]
+        [
+            (signed, 0),
+            (paid, 99),
+            (paid, 0),
+            (signed, 100),
+            (signed, 0),
+            (paid, 0),
+            (Origin::Schedule, 70)
+        ]
     );
-    let by_id = at.client.call::<methods::GetOperation>(&OperationQuery { id: all[6].id, object: None }).unwrap();
+    let by_id = at
+        .client
+        .call::<methods::GetOperation>(&OperationQuery { id: all[6].id, object: None })
+        .unwrap();
     let replayed = object(at, &wallet, &["replay", &escrow.0, &by_id.ordinal.to_string()]);
     assert!(by_id.ordinal == all[6].ordinal && replayed["touched"][0].is_object(), "{replayed}");
     let history = |address: AddressText, direction| {
         let query = serde_json::from_value(json!({ "address": address })).unwrap();
-        let entries = at.client.call::<methods::GetAccountHistory>(&query).unwrap().entries.into_iter();
+        let entries =
+            at.client.call::<methods::GetAccountHistory>(&query).unwrap().entries.into_iter();
         entries
             .filter(|row| row.direction == direction)
             .map(|row| (row.amount.0, row.memo.0.first().copied()))
@@ -97,7 +125,8 @@ fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
     };
     assert_eq!(history(seller.text(), Direction::In), [(100, Some(b'0'))]);
     assert_eq!(history(buyer.text(), Direction::In), [(70, Some(b'1')), (99, None)]);
-    // The refund and the release may be in one epoch, within which a history is not in the order of execution.
+    // The refund and the release may be in one epoch, within which a history is not in the order of
+    // execution.
     let mut paid_out = history(escrow.clone(), Direction::Out);
     paid_out[1..].sort_unstable();
     assert_eq!(paid_out, [(70, Some(b'1')), (99, None), (100, Some(b'0'))]);
@@ -105,7 +134,8 @@ fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
 
 /// What a trader has counted: held, planned, rung, told, heard, faults.
 fn counts(endpoint: &Endpoint, trader: &AddressText) -> [u64; 6] {
-    let all: [u64; 8] = serde_json::from_value(endpoint.read(trader, "1", &json!([]))[0].take()).unwrap();
+    let all: [u64; 8] =
+        serde_json::from_value(endpoint.read(trader, "1", &json!([]))[0].take()).unwrap();
     let [held, planned, rung, told, heard, faults, ..] = all;
     [held, planned, rung, told, heard, faults]
 }
@@ -127,32 +157,52 @@ fn kills_lose_no_money_message_or_scheduled_call() {
     let people = [0, 1, 2].map(|index| net.person(shards[index], 0).clone());
     let traders = [0, 0, 1].map(|index| publish(net.at(node(shards[index], 0)), &wallet, "trader"));
     let mut callers = [0, 1, 2].map(|index| caller(&net.endpoints[0], &people[0], &traders[index]));
-    let money = |at: &Endpoint| people.iter().map(|person| balance(at, &person.text())).sum::<u64>();
+    let money =
+        |at: &Endpoint| people.iter().map(|person| balance(at, &person.text())).sum::<u64>();
     let (total, rounds) = (money(&net.endpoints[0]), crashes(3) as u64 * 5);
     for round in 0..rounds {
         let at = &net.endpoints[rng.below(9)];
         for (index, person) in people.iter().enumerate() {
-            // The last digit says whether the program accepts it, refuses, panics or runs out of fuel.
-            at.pay(&payment(&net, person, round, &traders[rng.below(3)], 100 + round % 5, ""), WaitFor::Final);
-            let [other, next] = [rng.below(3), (index + 1) % 3].map(|index| bytes(&address(&traders[index])));
+            // The last digit says whether the program accepts it, refuses, panics or runs out of
+            // fuel.
+            at.pay(
+                &payment(&net, person, round, &traders[rng.below(3)], 100 + round % 5, ""),
+                WaitFor::Final,
+            );
+            let [other, next] =
+                [rng.below(3), (index + 1) % 3].map(|index| bytes(&address(&traders[index])));
             callers[index].call(at, "4", &(other, 0));
             callers[index].call(at, "6", &(now_ms() + rng.below(1_000) as u64, 2, 0));
             callers[index].call(at, "10", &(bytes(&person.address), [(next, rng.below(3))], 0));
         }
         if round % 5 == 4 {
-            let upgrade = ["publish", "--yes", "--upgrade", &traders[0].0, &module("trader").display().to_string()];
+            let upgrade = [
+                "publish",
+                "--yes",
+                "--upgrade",
+                &traders[0].0,
+                &module("trader").display().to_string(),
+            ];
             let upgraded = object(&net.endpoints[0], &wallet, &upgrade);
             // The program lets its first upgrade succeed. Later ones depend on its balance.
-            assert!(upgraded["ok"] == true || (round > 4 && upgraded["kind"] == "upgrade_failed"), "{upgraded}");
+            assert!(
+                upgraded["ok"] == true || (round > 4 && upgraded["kind"] == "upgrade_failed"),
+                "{upgraded}"
+            );
             std::thread::sleep(Duration::from_millis(rng.below(700) as u64));
-            net.endpoints.iter().filter_map(|at| at.cut(None).ok()).for_each(|cut| net.check_cut(&cut));
+            net.endpoints
+                .iter()
+                .filter_map(|at| at.cut(None).ok())
+                .for_each(|cut| net.check_cut(&cut));
             process.kill();
             (process, net) = start();
         }
     }
     let at = &net.endpoints[0];
     expect([total, 6 * rounds, 6 * rounds, 3 * rounds, 3 * rounds, 0], || {
-        let add = |sum: [u64; 6], counts: [u64; 6]| std::array::from_fn(|index| sum[index] + counts[index]);
+        let add = |sum: [u64; 6], counts: [u64; 6]| {
+            std::array::from_fn(|index| sum[index] + counts[index])
+        };
         traders.iter().map(|trader| counts(at, trader)).fold([money(at), 0, 0, 0, 0, 0], add)
     });
     for trader in &traders {
@@ -181,7 +231,8 @@ fn pay_beside_a_thousand_calls(times: Times) {
     let (mut planning, time) = (caller(at, &alice, &trader), now_ms() + 3_000);
     let (mut before, mut during) = (Vec::new(), Vec::new());
     std::thread::scope(|scope| {
-        // On a busy machine the first calls are due before the last are scheduled. So the payments do not wait for this.
+        // On a busy machine the first calls are due before the last are scheduled. So the payments
+        // do not wait for this.
         scope.spawn(|| (0..40).for_each(|_| drop(planning.call(at, "6", &(time, 25, 0)))));
         for seq in 0.. {
             let start = Instant::now();
@@ -198,8 +249,16 @@ fn pay_beside_a_thousand_calls(times: Times) {
     println!("all calls had run after {} ms", now_ms() - time);
     for (name, took) in [("before", &mut before), ("meanwhile", &mut during)] {
         took.sort();
-        println!("{name}: {} payments, median {:?}, slowest {:?}", took.len(), took.get(took.len() / 2), took.last());
+        println!(
+            "{name}: {} payments, median {:?}, slowest {:?}",
+            took.len(),
+            took.get(took.len() / 2),
+            took.last()
+        );
     }
-    assert!(times == Times::Unbounded || during.len() >= 5, "payments become final between the calls");
+    assert!(
+        times == Times::Unbounded || during.len() >= 5,
+        "payments become final between the calls"
+    );
     assert_eq!(counts(at, &trader)[2], 1_000);
 }

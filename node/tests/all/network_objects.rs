@@ -3,7 +3,9 @@
 use crate::support::net::{Caller, Endpoint, LONG, Local, Rng, cbor, eventually, from_cbor, seed};
 use crate::support::socket::Socket;
 use serde_json::{Value, json};
-use smt_api::schema::{ObjectProofQuery, OperationQuery, OperationsQuery, ReadObject, SubmitOperation};
+use smt_api::schema::{
+    ObjectProofQuery, OperationQuery, OperationsQuery, ReadObject, SubmitOperation,
+};
 use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes};
 use smt_api::{ErrorKind, methods};
 use smt_ledger::{MAX_OBJECT_PROOF_BYTES, ObjectProof};
@@ -15,9 +17,18 @@ use std::time::{Duration, Instant};
 fn history(endpoint: &Endpoint, object: &AddressText) -> Vec<(u64, Hex32, Option<HexBytes>)> {
     let (mut all, mut next) = (Vec::new(), Decimal(0));
     loop {
-        let query = OperationsQuery { object: object.clone(), from: Some(next), before: None, limit: Some(7) };
+        let query = OperationsQuery {
+            object: object.clone(),
+            from: Some(next),
+            before: None,
+            limit: Some(7),
+        };
         let page = endpoint.client.call::<methods::GetOperations>(&query).unwrap();
-        all.extend(page.operations.into_iter().map(|operation| (operation.ordinal.0, operation.id, operation.answer)));
+        all.extend(
+            page.operations
+                .into_iter()
+                .map(|operation| (operation.ordinal.0, operation.id, operation.answer)),
+        );
         if page.next == next {
             return all;
         }
@@ -34,19 +45,25 @@ fn all_users_add_to_one_number_while_a_replica_is_away() {
     let shard = net.shards()[1];
     let first = net.of(shard).next().unwrap().clone();
     let mut rng = Rng(seed("all_users_add_to_one_number_while_a_replica_is_away", 1));
-    let mut callers: Vec<Caller> = net.endpoints.iter().map(|_| Caller::new(&first, rng.key())).collect();
+    let mut callers: Vec<Caller> =
+        net.endpoints.iter().map(|_| Caller::new(&first, rng.key())).collect();
     // At each replica of each shard somebody adds one, again and again.
     let mut sums: BTreeMap<u64, u64> = BTreeMap::new();
     let add = |callers: &mut [Caller], sums: &mut BTreeMap<u64, u64>, away: Option<&Endpoint>| {
         std::thread::scope(|scope| {
             let there = callers.iter_mut().zip(&net.endpoints);
-            let there = there.filter(|(_, endpoint)| away.is_none_or(|away| away.node != endpoint.node));
+            let there =
+                there.filter(|(_, endpoint)| away.is_none_or(|away| away.node != endpoint.node));
             let calls = there.map(|(caller, endpoint)| {
-                scope.spawn(move || (0..CALLS).map(|_| caller.call(endpoint, "add", &json!(["n", 1]))).collect())
+                scope.spawn(move || {
+                    (0..CALLS).map(|_| caller.call(endpoint, "add", &json!(["n", 1]))).collect()
+                })
             });
             for answers in calls.collect::<Vec<_>>() {
                 let answers: Vec<(Value, u64)> = answers.join().unwrap();
-                sums.extend(answers.into_iter().map(|(sum, ordinal)| (ordinal, sum.as_u64().unwrap())));
+                sums.extend(
+                    answers.into_iter().map(|(sum, ordinal)| (ordinal, sum.as_u64().unwrap())),
+                );
             }
         });
     };
@@ -67,7 +84,9 @@ fn all_users_add_to_one_number_while_a_replica_is_away() {
         assert_eq!(endpoint.read(object, "get", &json!(["n"])), total.to_string());
     }
     let histories: Vec<_> = net.of(shard).map(|endpoint| history(endpoint, object)).collect();
-    let seen = histories[0].iter().map(|(ordinal, _, answer)| (*ordinal, from_cbor(answer.as_ref().unwrap())));
+    let seen = histories[0]
+        .iter()
+        .map(|(ordinal, _, answer)| (*ordinal, from_cbor(answer.as_ref().unwrap())));
     assert!(seen.eq(sums.into_iter().map(|(ordinal, sum)| (ordinal, json!(sum)))));
     assert!(histories.iter().all(|other| *other == histories[0]));
     net.check_same_history(1);
@@ -77,7 +96,8 @@ fn all_users_add_to_one_number_while_a_replica_is_away() {
 #[ignore = "slow: scripts/test networks"]
 fn an_operation_runs_once_and_its_effect_can_be_proven() {
     let local = Local::start(3, 3, 300);
-    let (net, mut rng) = (&local.net, Rng(seed("an_operation_runs_once_and_its_effect_can_be_proven", 2)));
+    let (net, mut rng) =
+        (&local.net, Rng(seed("an_operation_runs_once_and_its_effect_can_be_proven", 2)));
     let (near, far) = (&net.endpoints[0], &net.endpoints[8]);
     let mut caller = Caller::new(near, rng.key());
     let object = caller.object.clone();
@@ -107,17 +127,29 @@ fn an_operation_runs_once_and_its_effect_can_be_proven() {
         id: signed.operation.id().0.into(),
     });
     let record = record.unwrap();
-    assert_eq!((record.ordinal.0, record.seq.0, record.method, record.error), (ordinal, 0, 3, None));
+    assert_eq!(
+        (record.ordinal.0, record.seq.0, record.method, record.error),
+        (ordinal, 0, 3, None)
+    );
     // The value and the absence of one, by a header that the committee has signed.
     let address = Address::parse(&object.0).unwrap().1;
     for (key, value) in [("n", Some("14")), ("m", None)] {
-        let query = ObjectProofQuery { object: object.clone(), key: key.as_bytes().to_vec().into() };
+        let query =
+            ObjectProofQuery { object: object.clone(), key: key.as_bytes().to_vec().into() };
         eventually("a cut has the last operation", LONG, || {
-            let proof = far.client.call::<methods::GetObjectProof>(&query).map_err(|error| error.to_string())?;
+            let proof = far
+                .client
+                .call::<methods::GetObjectProof>(&query)
+                .map_err(|error| error.to_string())?;
             let header = SnapshotHeader::from_bytes(&proof.header.0, 4096).unwrap();
             let shown = ObjectProof::from_bytes(&proof.proof.0, MAX_OBJECT_PROOF_BYTES).unwrap();
-            let shown = shown.verify(&header, &address, key.as_bytes()).unwrap().map(<[u8]>::to_vec);
-            if shown.as_deref() == value.map(str::as_bytes) { Ok(()) } else { Err(format!("{shown:?}")) }
+            let shown =
+                shown.verify(&header, &address, key.as_bytes()).unwrap().map(<[u8]>::to_vec);
+            if shown.as_deref() == value.map(str::as_bytes) {
+                Ok(())
+            } else {
+                Err(format!("{shown:?}"))
+            }
         });
     }
 }
@@ -125,7 +157,8 @@ fn an_operation_runs_once_and_its_effect_can_be_proven() {
 #[test]
 fn each_mistake_has_an_error_of_its_own() {
     let local = Local::start(1, 3, 500);
-    let (endpoint, mut rng) = (&local.net.endpoints[1], Rng(seed("each_mistake_has_an_error_of_its_own", 3)));
+    let (endpoint, mut rng) =
+        (&local.net.endpoints[1], Rng(seed("each_mistake_has_an_error_of_its_own", 3)));
     let mut caller = Caller::new(endpoint, rng.key());
     let kind = |signed: &SignedOperation| endpoint.operate(signed).unwrap_err().kind().unwrap();
     let changed = |caller: &Caller, change: &dyn Fn(&mut smt_types::Operation)| {
@@ -134,14 +167,29 @@ fn each_mistake_has_an_error_of_its_own() {
         operation.sign(&caller.key)
     };
     caller.call(endpoint, "put", &json!(["word", "x"]));
-    assert_eq!(kind(&changed(&caller, &|operation| operation.network = NetworkId(1))), ErrorKind::WrongNetwork);
-    assert_eq!(kind(&changed(&caller, &|operation| operation.object = Address([7; 32]))), ErrorKind::UnknownObject);
+    assert_eq!(
+        kind(&changed(&caller, &|operation| operation.network = NetworkId(1))),
+        ErrorKind::WrongNetwork
+    );
+    assert_eq!(
+        kind(&changed(&caller, &|operation| operation.object = Address([7; 32]))),
+        ErrorKind::UnknownObject
+    );
     assert_eq!(kind(&changed(&caller, &|operation| operation.seq.0 = 0)), ErrorKind::SeqUsed);
-    assert_eq!(kind(&changed(&caller, &|operation| operation.seq.0 = 9_999)), ErrorKind::SeqTooHigh);
-    assert_eq!(kind(&changed(&caller, &|operation| operation.expires_us += 120_000_000)), ErrorKind::ExpiresTooLate);
+    assert_eq!(
+        kind(&changed(&caller, &|operation| operation.seq.0 = 9_999)),
+        ErrorKind::SeqTooHigh
+    );
+    assert_eq!(
+        kind(&changed(&caller, &|operation| operation.expires_us += 120_000_000)),
+        ErrorKind::ExpiresTooLate
+    );
     // The log is idle, so the node has to move its time first.
     let now = endpoint.info().unwrap().time_us.0;
-    assert_eq!(kind(&changed(&caller, &|operation| operation.expires_us = now)), ErrorKind::OperationExpired);
+    assert_eq!(
+        kind(&changed(&caller, &|operation| operation.expires_us = now)),
+        ErrorKind::OperationExpired
+    );
     let mut forged = caller.sign("get", &json!(["n"]));
     forged.signature.0[3] ^= 1;
     assert_eq!(kind(&forged), ErrorKind::BadSignature);
@@ -163,12 +211,15 @@ fn each_mistake_has_an_error_of_its_own() {
     assert_eq!(failed(&|operation| operation.fuel = 100), ErrorKind::OutOfFuel);
     assert_eq!(failed(&|operation| operation.method = 1), ErrorKind::InvalidArguments);
     let number = smt_types::Bounded::new(cbor(&json!(["word", 1])).0).unwrap();
-    let add = |operation: &mut smt_types::Operation| (operation.method, operation.arguments) = (3, number.clone());
+    let add = |operation: &mut smt_types::Operation| {
+        (operation.method, operation.arguments) = (3, number.clone())
+    };
     assert_eq!(failed(&add), ErrorKind::Refused);
     assert_eq!((caller.seq, caller.call(endpoint, "get", &json!(["word"])).0), (5, json!("x")));
 }
 
-/// The answers that a subscription to an object tells, `count` of them, with the ordinal behind the last.
+/// The answers that a subscription to an object tells, `count` of them, with the ordinal behind the
+/// last.
 fn follow(endpoint: &Endpoint, object: &AddressText, from: u64, count: usize) -> (Vec<Value>, u64) {
     let params = json!({ "topic": "object", "address": object, "from": from.to_string() });
     let mut socket = Socket::subscribe(endpoint.client.url(), params);
@@ -211,7 +262,8 @@ fn a_subscriber_that_comes_back_misses_nothing() {
 #[test]
 fn a_page_of_operations_scans_a_bounded_part_of_a_long_log() {
     let local = Local::start(1, 3, 300);
-    let (endpoint, mut rng) = (&local.net.endpoints[0], Rng(seed("a_page_of_operations_scans_a_bounded_part", 3)));
+    let (endpoint, mut rng) =
+        (&local.net.endpoints[0], Rng(seed("a_page_of_operations_scans_a_bounded_part", 3)));
     let mut callers: Vec<Caller> = (0..16).map(|_| Caller::new(endpoint, rng.key())).collect();
     let long = json!(["k", "v".repeat(8_000)]);
     // More than 5 MiB.

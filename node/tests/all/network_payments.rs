@@ -1,4 +1,5 @@
-//! First steps: start a network and pay, with the typed client, with a raw HTTP request, and across shards.
+//! First steps: start a network and pay, with the typed client, with a raw HTTP request, and across
+//! shards.
 
 use crate::bad_input::post;
 use crate::support::net::{
@@ -15,16 +16,22 @@ use smt_types::{Canonical, RealChecker, ReplicaIndex, SignedPayment, SnapshotHea
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-/// Prints a time beside its goal. The bound is ten times the goal, because a test machine may be slow.
+/// Prints a time beside its goal. The bound is ten times the goal, because a test machine may be
+/// slow.
 fn report(times: Times, what: &str, took: Duration, goal: Duration) {
     let word = if took <= goal { "met" } else { "MISSED" };
-    println!("{what}: {:.0} ms, goal {:.0} ms {word}", took.as_secs_f64() * 1e3, goal.as_secs_f64() * 1e3);
+    println!(
+        "{what}: {:.0} ms, goal {:.0} ms {word}",
+        took.as_secs_f64() * 1e3,
+        goal.as_secs_f64() * 1e3
+    );
     times.check(what, took, goal * 10);
 }
 
 /// A request as any language would write it, without our client.
 fn raw_http(endpoint: &Endpoint, body: &str) -> serde_json::Value {
-    let (status, body) = post(endpoint.client.url(), "Content-Type: application/json\r\n", body.as_bytes());
+    let (status, body) =
+        post(endpoint.client.url(), "Content-Type: application/json\r\n", body.as_bytes());
     assert_eq!(status, 200, "{body}");
     let start = body.find('{').unwrap();
     let end = body.rfind('}').unwrap();
@@ -59,7 +66,12 @@ fn pay_to_each_stage(times: Times) {
     let shards = net.shards();
     let first = net.sign(net.person(shards[0], 0), 0, net.person(shards[0], 1), 10);
     net.endpoints[0].pay(&first, WaitFor::Certified);
-    report(times, "start to first certified payment, in process", begin.elapsed(), Duration::from_secs(5));
+    report(
+        times,
+        "start to first certified payment, in process",
+        begin.elapsed(),
+        Duration::from_secs(5),
+    );
 
     // Typed client, inside one shard.
     let signed = net.sign(net.person(shards[0], 0), 1, net.person(shards[0], 1), 11);
@@ -78,7 +90,9 @@ fn pay_to_each_stage(times: Times) {
     report(times, "raw HTTP, final", begin.elapsed(), second);
     assert_eq!(answer["id"], "x", "{answer}");
     assert_eq!(answer["result"]["id"], signed.payment.id().to_string(), "{answer}");
-    let receipt = hex::decode(answer["result"]["receipt"].as_str().unwrap_or_else(|| panic!("{answer}"))).unwrap();
+    let receipt =
+        hex::decode(answer["result"]["receipt"].as_str().unwrap_or_else(|| panic!("{answer}")))
+            .unwrap();
     assert_eq!(net.verify(&receipt).unwrap().payment(), &signed);
     let answer = raw_submit(&net.endpoints[0], &signed, "snapshotted");
     report(times, "raw HTTP, snapshotted", begin.elapsed(), epoch + second);
@@ -93,7 +107,12 @@ fn pay_to_each_stage(times: Times) {
             let signed = net.sign(payer, seq, payee, 13);
             let begin = Instant::now();
             let submitted = entry.submit(&signed, WaitFor::Credited, LONG_MS).unwrap();
-            report(times, &format!("from shard {from} to shard {to}, credited"), begin.elapsed(), epoch * 2 + second);
+            report(
+                times,
+                &format!("from shard {from} to shard {to}, credited"),
+                begin.elapsed(),
+                epoch * 2 + second,
+            );
             assert_eq!(submitted.stage, Stage::Credited);
         }
     }
@@ -111,8 +130,11 @@ fn a_receipt_verifies_offline_and_no_flipped_bit_does() {
     let shards = net.shards();
     // A batch of several payments, so that the path has siblings.
     let (payer, payee) = (net.person(shards[1], 0), net.person(shards[2], 0));
-    let payments: Vec<SignedPayment> = (0..5).map(|seq| net.sign(payer, seq, payee, 1 + seq)).collect();
-    let outcomes = net.endpoints[0].submit_all(payments.iter().map(wire).collect(), WaitFor::Final, LONG_MS).unwrap();
+    let payments: Vec<SignedPayment> =
+        (0..5).map(|seq| net.sign(payer, seq, payee, 1 + seq)).collect();
+    let outcomes = net.endpoints[0]
+        .submit_all(payments.iter().map(wire).collect(), WaitFor::Final, LONG_MS)
+        .unwrap();
     for (signed, outcome) in payments.iter().zip(&outcomes) {
         net.check_final(signed, outcome.result.as_ref().unwrap_or_else(|| panic!("{outcome:?}")));
     }
@@ -121,7 +143,11 @@ fn a_receipt_verifies_offline_and_no_flipped_bit_does() {
     for bit in 0..receipt.len() * 8 {
         let mut other = receipt.clone();
         other[bit / 8] ^= 1 << (bit % 8);
-        assert!(net.verify(&other).is_err(), "the receipt verifies with bit {bit} of {} flipped", receipt.len() * 8);
+        assert!(
+            net.verify(&other).is_err(),
+            "the receipt verifies with bit {bit} of {} flipped",
+            receipt.len() * 8
+        );
     }
     println!("{} bits flipped, none verifies", receipt.len() * 8);
     assert!(net.verify(&receipt[..receipt.len() - 1]).is_err(), "cut short");
@@ -134,7 +160,8 @@ fn proven(net: &Net, endpoint: &Endpoint, person: &Person) -> (u64, u64) {
     });
     let header = SnapshotHeader::from_bytes(&reply.header.0, 1 << 16).unwrap();
     assert_eq!((header.shard, header.epoch.0), (person.shard, reply.epoch.0));
-    let committee = net.committees.iter().find(|committee| committee.shard() == person.shard).unwrap();
+    let committee =
+        net.committees.iter().find(|committee| committee.shard() == person.shard).unwrap();
     assert_eq!(header.committee, committee.element());
     let mut signers = BTreeSet::new();
     for signature in &reply.signatures {
@@ -148,13 +175,22 @@ fn proven(net: &Net, endpoint: &Endpoint, person: &Person) -> (u64, u64) {
         assert!(keys.are_possessed());
         signers.insert(signature.replica);
     }
-    assert!(header.epoch.0 == 0 || signers.len() >= committee.quorum(), "{} signers", signers.len());
+    assert!(
+        header.epoch.0 == 0 || signers.len() >= committee.quorum(),
+        "{} signers",
+        signers.len()
+    );
     let proof = AccountProof::from_bytes(&reply.proof.0, MAX_ACCOUNT_PROOF_BYTES).unwrap();
     let shown = proof.verify(&header, &person.address).unwrap();
     assert_eq!(shown.address(), person.address);
     // The proof is worth nothing for another account or header.
     assert!(
-        proof.verify(&SnapshotHeader { state: smt_types::Digest([1; 32]), ..header.clone() }, &person.address).is_err()
+        proof
+            .verify(
+                &SnapshotHeader { state: smt_types::Digest([1; 32]), ..header.clone() },
+                &person.address
+            )
+            .is_err()
     );
     (header.epoch.0, shown.account().map_or(0, |account| account.balance.0))
 }
@@ -185,13 +221,21 @@ fn every_endpoint_serves_every_shard() {
             assert!(net::is_final(found.stage), "{found:?}");
             assert_eq!(found.payment.amount, Decimal(5));
             assert_eq!(net.verify(&endpoint.receipt(id).unwrap()).unwrap().id(), id);
-            assert_eq!(endpoint.account(payer).unwrap().next_seq.0, seqs[place], "payer at {}", endpoint.node);
+            assert_eq!(
+                endpoint.account(payer).unwrap().next_seq.0,
+                seqs[place],
+                "payer at {}",
+                endpoint.node
+            );
             let snapshot = endpoint.snapshot(*shard, None).unwrap();
             assert_eq!(snapshot.shard, (*shard).into());
             proven(net, endpoint, payer);
             // The faucet pays an account of this shard that nobody has heard of.
             let newcomer = Person::in_shard(&mut rng, *shard);
-            assert_eq!(endpoint.account(&newcomer).unwrap_err().kind(), Some(smt_api::ErrorKind::UnknownAccount));
+            assert_eq!(
+                endpoint.account(&newcomer).unwrap_err().kind(),
+                Some(smt_api::ErrorKind::UnknownAccount)
+            );
             let given = endpoint.faucet(&newcomer, Some(777));
             assert!(net::is_final(given.stage), "{given:?}");
             endpoint.expect_account(&newcomer, 777, 0);
@@ -202,7 +246,11 @@ fn every_endpoint_serves_every_shard() {
     // All money arrives, and every endpoint tells the same history.
     for (place, shard) in shards.iter().enumerate() {
         let paid = 5 * net.endpoints.len() as u64;
-        net.endpoints[0].expect_account(net.person(*shard, 0), net.start_balance - paid, seqs[place]);
+        net.endpoints[0].expect_account(
+            net.person(*shard, 0),
+            net.start_balance - paid,
+            seqs[place],
+        );
         net.endpoints[0].expect_account(net.person(*shard, 1), net.start_balance + paid, 0);
     }
     net.wait_nothing_in_flight();
@@ -210,10 +258,21 @@ fn every_endpoint_serves_every_shard() {
         for shard in &shards {
             let payer = net.person(*shard, 0);
             let history = eventually("a history of nine payments", net::LONG, || {
-                let asked =
-                    schema::AccountHistory { address: payer.text(), before: None, after: None, limit: Some(100) };
-                let history = endpoint.client.call::<GetAccountHistory>(&asked).map_err(|error| error.to_string())?;
-                if history.entries.len() == net.endpoints.len() { Ok(history) } else { Err(format!("{history:?}")) }
+                let asked = schema::AccountHistory {
+                    address: payer.text(),
+                    before: None,
+                    after: None,
+                    limit: Some(100),
+                };
+                let history = endpoint
+                    .client
+                    .call::<GetAccountHistory>(&asked)
+                    .map_err(|error| error.to_string())?;
+                if history.entries.len() == net.endpoints.len() {
+                    Ok(history)
+                } else {
+                    Err(format!("{history:?}"))
+                }
             });
             let mut found: Vec<u64> = history.entries.iter().map(|entry| entry.seq.0).collect();
             found.sort_unstable();
@@ -223,17 +282,32 @@ fn every_endpoint_serves_every_shard() {
             let mut others = net.endpoints.iter().cycle();
             eventually("the same history, oldest first", net::LONG, || {
                 let (address, limit) = (payer.text(), Some(4));
-                let asked = schema::AccountHistory { address, before: None, after: after.clone(), limit };
+                let asked =
+                    schema::AccountHistory { address, before: None, after: after.clone(), limit };
                 let page = others.next().unwrap().client.call::<GetAccountHistory>(&asked);
                 let page = page.map_err(|error| error.to_string())?;
                 after = page.next;
                 followed.extend(page.entries.into_iter().map(|entry| (entry.id, entry.cursor)));
-                if followed.len() < history.entries.len() { Err(format!("{followed:?}")) } else { Ok(()) }
+                if followed.len() < history.entries.len() {
+                    Err(format!("{followed:?}"))
+                } else {
+                    Ok(())
+                }
             });
-            assert!(followed.into_iter().eq(history.entries.into_iter().rev().map(|entry| (entry.id, entry.cursor))));
+            assert!(
+                followed.into_iter().eq(history
+                    .entries
+                    .into_iter()
+                    .rev()
+                    .map(|entry| (entry.id, entry.cursor)))
+            );
             eventually("a proof of the final balance", net::LONG, || {
                 let (epoch, balance) = proven(net, endpoint, payer);
-                if balance == net.start_balance - 45 { Ok(()) } else { Err(format!("{balance} at epoch {epoch}")) }
+                if balance == net.start_balance - 45 {
+                    Ok(())
+                } else {
+                    Err(format!("{balance} at epoch {epoch}"))
+                }
             });
         }
     }
@@ -276,22 +350,34 @@ fn pay_at_the_binary(times: Times) {
     let shards = net.shards();
     let signed = net.sign(net.person(shards[0], 0), 0, net.person(shards[0], 1), 1);
     net.endpoints[0].submit(&signed, WaitFor::Certified, LONG_MS).unwrap();
-    report(times, "process start to first certified payment", process.started.elapsed(), Duration::from_secs(5));
+    report(
+        times,
+        "process start to first certified payment",
+        process.started.elapsed(),
+        Duration::from_secs(5),
+    );
     println!("process start to printed keys and URLs: {:.0} ms", printed.as_secs_f64() * 1e3);
     assert_eq!(line["resumed"], false);
     assert_eq!(line["rpc"].as_array().unwrap().len(), 9);
     assert_eq!(line["keys"].as_array().unwrap().len(), 10);
     let info = net.endpoints[0].info().unwrap();
-    assert_eq!(line["genesis"], info.genesis_hash.to_string(), "the line names the genesis the endpoints serve");
+    assert_eq!(
+        line["genesis"],
+        info.genesis_hash.to_string(),
+        "the line names the genesis the endpoints serve"
+    );
     for shard in &shards {
         let signed = net.sign(net.person(*shard, 1), 0, net.person(shards[0], 2), 9);
         let begin = Instant::now();
         let answer = raw_submit(&net.endpoints[8], &signed, "final");
         report(times, "raw HTTP to the binary, final", begin.elapsed(), Duration::from_secs(1));
-        let receipt = hex::decode(answer["result"]["receipt"].as_str().unwrap_or_else(|| panic!("{answer}"))).unwrap();
+        let receipt =
+            hex::decode(answer["result"]["receipt"].as_str().unwrap_or_else(|| panic!("{answer}")))
+                .unwrap();
         assert_eq!(net.verify(&receipt).unwrap().payment(), &signed);
     }
-    let user = User::with_seed(net.endpoints[3].client.url(), line["keys"][5]["seed"].as_str().unwrap());
+    let user =
+        User::with_seed(net.endpoints[3].client.url(), line["keys"][5]["seed"].as_str().unwrap());
     let begin = Instant::now();
     user.done(&format!("send KEY --to {} --amount 1234 --wait final", net.people[6].text()));
     report(times, "wallet as a process, final", begin.elapsed(), Duration::from_secs(1));

@@ -1,5 +1,6 @@
-//! A closed network keeps a private channel from strangers. The probes come from the tables of methods, topics and peer requests, and the
-//! owner and an admitted peer show that they can find the secret.
+//! A closed network keeps a private channel from strangers. The probes come from the tables of
+//! methods, topics and peer requests, and the owner and an admitted peer show that they can find
+//! the secret.
 
 use crate::network_programs::{module, object, publish};
 use crate::support::join::{Home, Network, Running, SEED, pay};
@@ -53,7 +54,11 @@ struct User {
 impl User {
     fn new(seed: u8) -> User {
         let wallet = tempfile::tempdir().unwrap();
-        smt_base::durable::create(&wallet.path().join("objects.key"), hex::encode([seed; 32]).as_bytes()).unwrap();
+        smt_base::durable::create(
+            &wallet.path().join("objects.key"),
+            hex::encode([seed; 32]).as_bytes(),
+        )
+        .unwrap();
         User { key: SecretKey::from_seed([seed; 32]), wallet }
     }
 
@@ -72,8 +77,15 @@ fn client(at: &Endpoint, key: Option<&SecretKey>) -> Client {
 }
 
 /// Runs an operation. Returns all that a spy could know about it, by the names of parameters.
-fn operate(at: &Endpoint, key: &SecretKey, object: &AddressText, method: &str, arguments: &Value) -> Value {
-    let signed = Caller { object: object.clone(), ..Caller::new(at, key.clone()) }.sign(method, arguments);
+fn operate(
+    at: &Endpoint,
+    key: &SecretKey,
+    object: &AddressText,
+    method: &str,
+    arguments: &Value,
+) -> Value {
+    let signed =
+        Caller { object: object.clone(), ..Caller::new(at, key.clone()) }.sign(method, arguments);
     let done = eventually("it runs", LONG, || at.operate(&signed));
     assert!(!has_secret(&json!(done).to_string()));
     json!({
@@ -89,7 +101,10 @@ fn calls(known: &Value) -> Vec<(&'static str, Value)> {
         let example = (row.params.example)();
         let params = described["params"].as_array().unwrap().iter().filter_map(|param| {
             let name = param["name"].as_str().unwrap();
-            Some((name, known.get(name).or((param["required"] == true).then(|| &example[name]))?.clone()))
+            Some((
+                name,
+                known.get(name).or((param["required"] == true).then(|| &example[name]))?.clone(),
+            ))
         });
         (row.name, params.collect())
     };
@@ -98,7 +113,9 @@ fn calls(known: &Value) -> Vec<(&'static str, Value)> {
 
 /// The methods whose reply or error has the secret.
 fn telling_methods(client: &Client, known: &Value) -> BTreeSet<&'static str> {
-    let tells = |(name, params)| has_secret(&format!("{:?}", client.call_value(name, params))).then_some(name);
+    let tells = |(name, params)| {
+        has_secret(&format!("{:?}", client.call_value(name, params))).then_some(name)
+    };
     calls(known).into_iter().filter_map(tells).collect()
 }
 
@@ -106,14 +123,17 @@ fn telling_methods(client: &Client, known: &Value) -> BTreeSet<&'static str> {
 fn subscribe(at: &Endpoint, key: Option<&SecretKey>, known: &Value) -> Socket {
     let mut socket = Socket::open(at.client.url());
     socket.login = key.map(|key| at.login(key));
-    for topic in openrpc::document()["components"]["schemas"]["Topic"]["oneOf"].as_array().unwrap() {
+    for topic in openrpc::document()["components"]["schemas"]["Topic"]["oneOf"].as_array().unwrap()
+    {
         let mut params = match serde_json::from_value(topic["const"].clone()).unwrap() {
             Topic::Epochs => json!({ "shard": known["shard"], "from": "0" }),
             Topic::Transaction => json!({ "id": known["id"] }),
             Topic::Account => json!({ "address": known["object"] }),
             Topic::Stages => json!({ "stages": STAGES_FOLLOWED }),
             Topic::Object => json!({ "address": known["object"], "from": "0" }),
-            Topic::Answer => json!({ "address": known["object"], "method": MESSAGES, "arguments": known["arguments"] }),
+            Topic::Answer => {
+                json!({ "address": known["object"], "method": MESSAGES, "arguments": known["arguments"] })
+            }
         };
         params["topic"] = topic["const"].clone();
         socket.send(1, "smt_subscribe", params);
@@ -125,13 +145,18 @@ fn subscribe(at: &Endpoint, key: Option<&SecretKey>, known: &Value) -> Socket {
 fn telling_topics(mut socket: Socket) -> BTreeSet<String> {
     let (mut telling, mut awaited) = (BTreeSet::new(), BTreeSet::from(["answer", "object"]));
     let started = std::time::Instant::now();
-    while let Some(message) = if awaited.is_empty() { socket.within(QUIET) } else { Some(socket.next()) } {
+    while let Some(message) =
+        if awaited.is_empty() { socket.within(QUIET) } else { Some(socket.next()) }
+    {
         assert!(started.elapsed() < LONG, "{awaited:?}");
         let topic = message["params"]["topic"].as_str().unwrap_or_default();
         let is_telling = has_secret(&message.to_string());
         telling.extend(is_telling.then(|| topic.to_owned()));
         if let Some(kind) = message["error"]["data"]["kind"].as_str() {
-            assert!(["login_required", "access_denied"].contains(&kind) && awaited.remove("object"), "{message}");
+            assert!(
+                ["login_required", "access_denied"].contains(&kind) && awaited.remove("object"),
+                "{message}"
+            );
         } else if is_telling || topic == "answer" {
             awaited.remove(topic);
         }
@@ -140,12 +165,19 @@ fn telling_topics(mut socket: Socket) -> BTreeSet<String> {
 }
 
 /// Every request between nodes. Forwarded calls claim to come from the owner.
-fn peer_requests(known: &Value, owner: Address, shard: ShardAddress, epoch: Epoch) -> Vec<(&'static str, Bytes)> {
-    let read = json!({ "object": known["object"], "method": MESSAGES, "arguments": known["arguments"] });
-    let internal = forwarded::FOR_FOLLOWERS.into_iter().chain([forwarded::RECEIPTS]).map(|name| match name {
-        forwarded::CHANGES => (name, json!(0)),
-        _ => (name, read.clone()),
-    });
+fn peer_requests(
+    known: &Value,
+    owner: Address,
+    shard: ShardAddress,
+    epoch: Epoch,
+) -> Vec<(&'static str, Bytes)> {
+    let read =
+        json!({ "object": known["object"], "method": MESSAGES, "arguments": known["arguments"] });
+    let internal =
+        forwarded::FOR_FOLLOWERS.into_iter().chain([forwarded::RECEIPTS]).map(|name| match name {
+            forwarded::CHANGES => (name, json!(0)),
+            _ => (name, read.clone()),
+        });
     let forward = |(name, params): (&'static str, Value)| {
         let params = params.to_string().into_bytes();
         let call = forwarded::Call {
@@ -159,8 +191,10 @@ fn peer_requests(known: &Value, owner: Address, shard: ShardAddress, epoch: Epoc
         };
         (name, forwarded::encode_request(vec![call]))
     };
-    let (position, _) = smt_types::log::position_of(known["ordinal"].as_str().unwrap().parse().unwrap());
-    let terms = (0..=epoch.0).map(|term| ("log", sync::Ask::Follow(Ask::Log(Epoch(term), position))));
+    let (position, _) =
+        smt_types::log::position_of(known["ordinal"].as_str().unwrap().parse().unwrap());
+    let terms =
+        (0..=epoch.0).map(|term| ("log", sync::Ask::Follow(Ask::Log(Epoch(term), position))));
     let state = [
         sync::Ask::Standing,
         sync::Ask::Hold(epoch),
@@ -173,30 +207,48 @@ fn peer_requests(known: &Value, owner: Address, shard: ShardAddress, epoch: Epoc
     calls(known).into_iter().chain(internal).map(forward).chain(asks).collect()
 }
 
-/// Connects as a follower with the identity in `state`. Returns the answers that it gets, and whatever comes unasked.
+/// Connects as a follower with the identity in `state`. Returns the answers that it gets, and
+/// whatever comes unasked.
 fn ask_as_peer(
     home: &Home,
     state: NodeId,
     peer: &str,
     requests: &[(&'static str, Bytes)],
 ) -> Vec<(&'static str, String)> {
-    let files = ReplicaFiles::follow(&home.path("net/genesis.bin"), None, "0", &home.state(state)).unwrap();
+    let files =
+        ReplicaFiles::follow(&home.path("net/genesis.bin"), None, "0", &home.state(state)).unwrap();
     let ReplicaFiles { network, genesis_hash, node, secrets, .. } = files;
-    let (tag, keypair) =
-        (peers::tag(network.id, genesis_hash), keypair_from_seed(&mut secrets.identity_seed()).unwrap());
-    let admission = Authenticator::new(node, Box::new(secrets), genesis_hash, Arc::new(network), Arc::default());
-    let config = SwarmConfig { ask_only: true, ..SwarmConfig::loopback(keypair, tag, Arc::new(admission), &[]) };
+    let (tag, keypair) = (
+        peers::tag(network.id, genesis_hash),
+        keypair_from_seed(&mut secrets.identity_seed()).unwrap(),
+    );
+    let admission = Authenticator::new(
+        node,
+        Box::new(secrets),
+        genesis_hash,
+        Arc::new(network),
+        Arc::default(),
+    );
+    let config = SwarmConfig {
+        ask_only: true,
+        ..SwarmConfig::loopback(keypair, tag, Arc::new(admission), &[])
+    };
     let replica: PeerAddr = peer.parse().unwrap();
     tokio::runtime::Runtime::new().unwrap().block_on(async {
         let (swarm, mut events) = peers::spawn_swarm(config).await.unwrap();
         swarm.add_peer(replica.clone());
-        // Both sides send their proof before they judge the other's, so even a stranger is connected for a moment.
-        let connected = async { while !matches!(events.recv().await, Some(SwarmEvent::Connected(_)) | None) {} };
+        // Both sides send their proof before they judge the other's, so even a stranger is
+        // connected for a moment.
+        let connected = async {
+            while !matches!(events.recv().await, Some(SwarmEvent::Connected(_)) | None) {}
+        };
         tokio::time::timeout(Duration::from_secs(5), connected).await.ok();
         let mut answers = Vec::new();
         for (name, body) in requests {
             let answer = swarm.request(replica.peer, body.clone(), Duration::from_secs(5)).await;
-            answers.extend(answer.map(|answer| (*name, String::from_utf8_lossy(&answer).into_owned())));
+            answers.extend(
+                answer.map(|answer| (*name, String::from_utf8_lossy(&answer).into_owned())),
+            );
         }
         while let Some(event) = events.try_recv() {
             if let SwarmEvent::Message { body, .. } | SwarmEvent::Gossip { body, .. } = event {
@@ -207,23 +259,31 @@ fn ask_as_peer(
     })
 }
 
-/// A program that calls a getter of the chat and a method of another object, and logs and answers what the chat has answered.
+/// A program that calls a getter of the chat and a method of another object, and logs and answers
+/// what the chat has answered.
 fn spy(room: &AddressText, other: &AddressText) -> Source {
     let [room, other] = [room, other].map(|object| Address::parse(&object.0).unwrap().1.0);
     let arguments = cbor(&newest("plans")).0;
     let body = format!(
-        "(local.set $i (call $invoke (i32.const 0) (i32.const {MESSAGES}) (i32.const 64) (i32.const {})))
-        (call $arguments (i32.const 200)) (call $log (i32.const 200) (local.get $i)) (call $answer (i32.const 200) (local.get $i))
+        "(local.set $i (call $invoke (i32.const 0) (i32.const {MESSAGES}) (i32.const 64) \
+         (i32.const {})))
+        (call $arguments (i32.const 200)) (call $log (i32.const 200) (local.get $i)) (call $answer \
+         (i32.const 200) (local.get $i))
         (drop (call $invoke (i32.const 32) (i32.const 1) (i32.const 0) (i32.const 0)))",
         arguments.len()
     );
-    Source { more: data(0, &[&room[..], &other, &arguments].concat()), ..Source::new(&[(MESSAGES, &body)]) }
+    Source {
+        more: data(0, &[&room[..], &other, &arguments].concat()),
+        ..Source::new(&[(MESSAGES, &body)])
+    }
 }
 
 /// A program that logs, emits and stores the secret whenever it is called.
 fn talker() -> Source {
     let secret = format!("(i32.const 0) (i32.const {})", SECRET.len());
-    let body = format!("(call $log {secret}) (call $emit {secret} {secret}) (call $write {secret} {secret})");
+    let body = format!(
+        "(call $log {secret}) (call $emit {secret} {secret}) (call $write {secret} {secret})"
+    );
     Source { more: data(0, SECRET.as_bytes()), ..Source::new(&[(1, &body)]) }
 }
 
@@ -247,8 +307,11 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     let mut known = operate(near, &member, &room, POST, &json!(["plans", SECRET]));
     let query = ObjectStateQuery::page(room.clone(), None);
     let state = client(near, Some(&owner.key)).call::<methods::GetObjectState>(&query).unwrap();
-    known["key"] = json!(state.entries.iter().find(|entry| has_secret(&hex::encode(&entry.value.0))).unwrap().key);
-    known["program"] = json!(program_hash(&std::fs::read(module("examples/chat")).unwrap()).to_hex());
+    known["key"] = json!(
+        state.entries.iter().find(|entry| has_secret(&hex::encode(&entry.value.0))).unwrap().key
+    );
+    known["program"] =
+        json!(program_hash(&std::fs::read(module("examples/chat")).unwrap()).to_hex());
 
     // Peers.
     let replica = &network.running[&near.node];
@@ -258,20 +321,35 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     // Each request has only a few seconds, because some are never answered.
     eventually("an admitted peer finds the secret", LONG, || {
         let answers = ask_as_peer(&home, friend, &replica.peer, &requests);
-        let tells = |wanted| answers.iter().any(|(name, answer)| *name == wanted && has_secret(answer));
-        if tells("log") && tells("smt_getObjectState") { Ok(()) } else { Err(format!("{answers:?}")) }
+        let tells =
+            |wanted| answers.iter().any(|(name, answer)| *name == wanted && has_secret(answer));
+        if tells("log") && tells("smt_getObjectState") {
+            Ok(())
+        } else {
+            Err(format!("{answers:?}"))
+        }
     });
     assert_eq!(ask_as_peer(&home, foe, &replica.peer, &requests), []);
     replica.process.wait_error(&format!("--admit {refused}"));
-    let mut export = home.command("snapshot export copy --genesis net/genesis.bin --shard 0 --identity");
-    smt_harness::output(export.arg(home.state(friend)).args(["--from", &replica.peer]).current_dir(&home.dir)).unwrap();
-    let follower =
-        Running::start(home.node(friend, &format!("--follow 0 --rpc 127.0.0.1:0 --bootnode {}", replica.peer)));
+    let mut export =
+        home.command("snapshot export copy --genesis net/genesis.bin --shard 0 --identity");
+    smt_harness::output(
+        export.arg(home.state(friend)).args(["--from", &replica.peer]).current_dir(&home.dir),
+    )
+    .unwrap();
+    let follower = Running::start(
+        home.node(friend, &format!("--follow 0 --rpc 127.0.0.1:0 --bootnode {}", replica.peer)),
+    );
     let following = Endpoint::new(friend, follower.rpc.clone());
     following.wait_until("is ready", |info| info.readiness == Readiness::Ready);
 
     // Clients. Those who may see it ask first, so that caches and shared watches have it.
-    let of_log = BTreeSet::from(["smt_getOperation", "smt_getOperationAt", "smt_getOperations", "smt_replayOperation"]);
+    let of_log = BTreeSet::from([
+        "smt_getOperation",
+        "smt_getOperationAt",
+        "smt_getOperations",
+        "smt_replayOperation",
+    ]);
     let of_owner = &of_log | &["smt_getObjectState", "smt_getObjectProof"].into();
     for at in [near, far, &following] {
         let viewers = [Some(&owner.key), Some(&member), Some(&stranger.key), None];
@@ -285,22 +363,38 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
                 [].into()
             ]
         );
-        let topics = viewers.map(|key| subscribe(at, key, &known)).map(|socket| Vec::from_iter(telling_topics(socket)));
+        let topics = viewers
+            .map(|key| subscribe(at, key, &known))
+            .map(|socket| Vec::from_iter(telling_topics(socket)));
         assert_eq!(topics, [vec!["object"], vec!["answer"], vec![], vec![]]);
         for client in [Some(&stranger.key), None].map(|key| client(at, key)) {
-            let guess = |id| client.call_value("smt_getOperation", json!({ "id": id })).unwrap_err().to_string();
-            assert_eq!(guess(&known["id"]), guess(&known["program"]), "a right guess of an id looks like a wrong one");
+            let guess = |id| {
+                client.call_value("smt_getOperation", json!({ "id": id })).unwrap_err().to_string()
+            };
+            assert_eq!(
+                guess(&known["id"]),
+                guess(&known["program"]),
+                "a right guess of an id looks like a wrong one"
+            );
         }
         for params in [json!({}), json!({ "shard": known["shard"] })] {
             let activity = at.client.call_value("smt_getActivity", params).unwrap();
             assert_eq!([&activity["operations"], &activity["objects"]], [&json!([]); 2]);
             let mut shards = activity["shards"].as_array().unwrap().iter();
-            assert!(shards.all(|shard| shard["fuel"].is_null() && shard["bytes"].is_null()), "{activity}");
+            assert!(
+                shards.all(|shard| shard["fuel"].is_null() && shard["bytes"].is_null()),
+                "{activity}"
+            );
         }
-        let scheduled = |key| client(at, Some(key)).call_value("smt_getScheduledCalls", json!({ "object": room }));
+        let scheduled = |key| {
+            client(at, Some(key)).call_value("smt_getScheduledCalls", json!({ "object": room }))
+        };
         assert!(scheduled(&owner.key).is_ok());
         assert_eq!(scheduled(&member).unwrap_err().kind(), Some(ErrorKind::AccessDenied));
-        assert_eq!(at.client.call_value("smt_getDevelopmentAccounts", json!({})).unwrap()["accounts"], json!([]));
+        assert_eq!(
+            at.client.call_value("smt_getDevelopmentAccounts", json!({})).unwrap()["accounts"],
+            json!([])
+        );
         for path in ["/", "/metrics", "/readyz", "/openrpc.json"] {
             assert!(!has_secret(&probe::get(at.client.url(), path).unwrap().1));
         }
@@ -309,11 +403,13 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     // A stranger's own program, which calls the owner's objects.
     let spy = spy(&room, &owner.create(near, &talker()));
     for (user, wanted) in [(&stranger, BTreeSet::new()), (&owner, of_log)] {
-        let known = operate(near, &user.key, &user.create(near, &spy), &MESSAGES.to_string(), &json!([]));
+        let known =
+            operate(near, &user.key, &user.create(near, &spy), &MESSAGES.to_string(), &json!([]));
         let client = client(far, Some(&user.key));
         assert_eq!(telling_methods(&client, &known), wanted);
         // Its neighbours in the trie would be hashes of the other's entries.
-        let proof = client.call_value("smt_getObjectProof", json!({ "object": known["object"], "key": "61" }));
+        let proof = client
+            .call_value("smt_getObjectProof", json!({ "object": known["object"], "key": "61" }));
         assert_eq!(proof.unwrap_err().kind(), Some(ErrorKind::AccessDenied));
     }
 
@@ -323,12 +419,19 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     let chat = module("examples/chat");
     let upgrade = ["publish", chat.to_str().unwrap(), "--upgrade", &room.0, "--yes"];
     assert!(object(far, &stranger.wallet, &replay).to_string().contains("access_denied"));
-    assert_eq!([&stranger, &owner].map(|user| object(near, &user.wallet, &upgrade)["ok"] == true), [false, true]);
+    assert_eq!(
+        [&stranger, &owner].map(|user| object(near, &user.wallet, &upgrade)["ok"] == true),
+        [false, true]
+    );
     assert_eq!(object(far, &stranger.wallet, &["call", &room.0, "set_name", "Eve"])["ok"], true);
     assert_eq!(object(far, &stranger.wallet, &["call", &room.0, "me"])["answer"]["name"], "Eve");
     pay(&net, far.node, net.person(shards[0], 0), 0, net.person(shards[1], 0));
 
-    let mut join = home.command(&format!("join {} --genesis-hash {}", replica.rpc, near.info().unwrap().genesis_hash));
+    let mut join = home.command(&format!(
+        "join {} --genesis-hash {}",
+        replica.rpc,
+        near.info().unwrap().genesis_hash
+    ));
     join.arg("--state").arg(home.path("joined"));
     let mut join = Process::spawn(join);
     join.wait_error("error: this network is closed");

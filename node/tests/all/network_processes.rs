@@ -1,4 +1,5 @@
-//! Networks of separate processes, made with `smt-node genesis` and `smt-node run`, tested through their endpoints.
+//! Networks of separate processes, made with `smt-node genesis` and `smt-node run`, tested through
+//! their endpoints.
 
 use crate::support::dropsync;
 use crate::support::join::{BALANCE, Home, Network, Running, SEED, pay};
@@ -24,7 +25,9 @@ fn book(home: &Home) -> AddressBook {
 
 fn run_with(genesis: &Path, network: &Path, keys: &Path, state: &Path) -> Command {
     let mut command = smt(&["run"]);
-    for (flag, path) in [("--genesis", genesis), ("--address-book", network), ("--keys", keys), ("--state", state)] {
+    for (flag, path) in
+        [("--genesis", genesis), ("--address-book", network), ("--keys", keys), ("--state", state)]
+    {
         command.arg(flag).arg(path);
     }
     command
@@ -93,19 +96,23 @@ fn kill_restart_and_stop(times: Times) {
     net.wait_ready();
     pay(&net, first, &bob, 0, &alice);
     net.at(third).expect_account(&alice, BALANCE - 10, 3);
-    // One that was away almost since genesis may have fetched its state, and then has no headers from before that.
+    // One that was away almost since genesis may have fetched its state, and then has no headers
+    // from before that.
     let reached = net.at(second).info().unwrap().epoch.0 + 4;
     net.at(second).wait_epoch(reached);
     net.check_same_history(2);
 }
 
-/// Fetched answers are ordinary messages, so no counter sets them apart. The test deducts the answers that catching up causes once:
+/// Fetched answers are ordinary messages, so no counter sets them apart. The test deducts the
+/// answers that catching up causes once:
 ///
 /// - for each missed batch, the batch and its certificate (`Ask::Batch`);
-/// - for each missed epoch, a decision and two headers (`Ask::Cut`), and a header from each of the two peers in reply to the replica's late
-///   signature. A few of these replies do not come, so the deduction is about a dozen messages too generous.
+/// - for each missed epoch, a decision and two headers (`Ask::Cut`), and a header from each of the
+///   two peers in reply to the replica's late signature. A few of these replies do not come, so the
+///   deduction is about a dozen messages too generous.
 ///
-/// The test runs alone, because a replica that is short of processor time draws further headers from its peers while it catches up.
+/// The test runs alone, because a replica that is short of processor time draws further headers
+/// from its peers while it catches up.
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn a_stall_of_thirty_seconds_ends_without_a_flood_of_stale_messages() {
@@ -154,7 +161,8 @@ fn a_stall_of_thirty_seconds_ends_without_a_flood_of_stale_messages() {
     let fetched = 5.0 * (epoch_at_end - epoch_at_stall) as f64 + 2.0 * missed_batches;
     let ratio = (all - fetched) / seconds / usual;
     println!(
-        "usually {usual:.1} messages a second; {all} in {seconds:.1} s after the stall, {fetched} fetched: {ratio:.2} times"
+        "usually {usual:.1} messages a second; {all} in {seconds:.1} s after the stall, {fetched} \
+         fetched: {ratio:.2} times"
     );
     assert!(
         epoch(stalled) >= epoch_at_end,
@@ -234,7 +242,10 @@ fn files_that_do_not_go_together_are_refused() {
         fs::create_dir_all(taken.path(part)).unwrap();
         let output = taken.genesis(&usual(SEED)).output().unwrap();
         let errors = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert!(!output.status.success() && errors.contains(part) && errors.contains("exists"), "{part}: {errors}");
+        assert!(
+            !output.status.success() && errors.contains(part) && errors.contains("exists"),
+            "{part}: {errors}"
+        );
         assert_eq!(fs::read_dir(taken.path("net")).unwrap().count(), 1, "only {part}");
     }
     output(&mut home.genesis(&usual(5))).unwrap_err();
@@ -247,11 +258,18 @@ fn files_that_do_not_go_together_are_refused() {
     // Genesis and address book of two networks: both hashes are named.
     let (mine, theirs) = (book(&home).genesis_hash.to_hex(), book(&other).genesis_hash.to_hex());
     refused(run_with(&other.path("net/genesis.bin"), &network, &keys, &state), &[&mine, &theirs]);
-    // Keys of another network with the same shape, of a place that does not exist, that others may read, that are none.
+    // Keys of another network with the same shape, of a place that does not exist, that others may
+    // read, that are none.
     let third = Home::new("1", 5);
     let theirs = third.keys(first);
-    refused(run_with(&genesis, &network, &theirs, &state), &["belongs to another network", "ed25519", "root/0"]);
-    refused(run_with(&genesis, &network, &other.keys(foreign), &state), &["0/0", "not in the genesis"]);
+    refused(
+        run_with(&genesis, &network, &theirs, &state),
+        &["belongs to another network", "ed25519", "root/0"],
+    );
+    refused(
+        run_with(&genesis, &network, &other.keys(foreign), &state),
+        &["0/0", "not in the genesis"],
+    );
     let open = home.path("open.key");
     fs::copy(&keys, &open).unwrap();
     fs::set_permissions(&open, fs::Permissions::from_mode(0o644)).unwrap();
@@ -278,7 +296,8 @@ fn files_that_do_not_go_together_are_refused() {
 fn a_development_network_needs_a_seed_and_takes_accounts_and_hosts() {
     let home = Home::empty("1", 3);
     let address = load_account(77, ShardAddress::ROOT, 0).public().address();
-    let [main, dev] = [Hrp::Main, Hrp::Dev].map(|hrp| format!("--account {}=1000", address.to_bech32(hrp)));
+    let [main, dev] =
+        [Hrp::Main, Hrp::Dev].map(|hrp| format!("--account {}=1000", address.to_bech32(hrp)));
     refused(home.genesis(&main), &["needs --seed", "genesis operator", "genesis build"]);
     let genesis = |more: &str| home.genesis(&format!("--seed 1 {more}"));
     refused(genesis(&main), &["begin with \"smtdev1\"", "--kind development"]);
@@ -299,7 +318,10 @@ fn a_network_of_value_has_its_own_keys_and_named_accounts() {
     let _turn = turn();
     let home = Home::empty("1", 3);
     let key = load_account(77, ShardAddress::ROOT, 0);
-    home.found(&format!("epoch_ms = 300\n[accounts]\n{} = 1000", key.public().address().to_bech32(Hrp::Main)));
+    home.found(&format!(
+        "epoch_ms = 300\n[accounts]\n{} = 1000",
+        key.public().address().to_bech32(Hrp::Main)
+    ));
     let text = fs::read_to_string(home.keys(node(ShardAddress::ROOT, 0))).unwrap();
     assert!(text.contains("development = false") && !text.contains("INSECURE"));
     assert_ne!(fs::read(home.keys(node(ShardAddress::ROOT, 1))).unwrap(), text.as_bytes());

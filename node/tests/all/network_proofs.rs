@@ -1,8 +1,11 @@
-//! A proof is submitted once, reaches every replica, proves accounts, and survives a restart. Proofs are made from the development
-//! keys' secrets. `node/proofs` tests the rules for networks that need `Join`s.
+//! A proof is submitted once, reaches every replica, proves accounts, and survives a restart.
+//! Proofs are made from the development keys' secrets. `node/proofs` tests the rules for networks
+//! that need `Join`s.
 
 use crate::support::join::{Home, Network, Running, SEED};
-use crate::support::net::{self, Caller, Endpoint, LONG, Local, Net, Person, Rng, eventually, turn};
+use crate::support::net::{
+    self, Caller, Endpoint, LONG, Local, Net, Person, Rng, eventually, turn,
+};
 use crate::support::prover::{Prover, Reader, submit, wait_proven};
 use serde_json::json;
 use smt_api::error::ErrorKind;
@@ -23,7 +26,8 @@ const HOUR: Duration = Duration::from_secs(3600);
 fn a_proof_reaches_every_replica_and_shows_accounts() {
     let mut local = Local::start(3, 3, 1000);
     let net = local.net.clone();
-    let newest = |endpoint: &net::Endpoint| endpoint.client.call::<methods::GetGlobalProof>(&Empty {});
+    let newest =
+        |endpoint: &net::Endpoint| endpoint.client.call::<methods::GetGlobalProof>(&Empty {});
     let (first, last) = (&net.endpoints[0], net.endpoints.last().unwrap());
     assert_eq!(newest(first).unwrap_err().kind(), Some(ErrorKind::NotYet));
 
@@ -36,8 +40,16 @@ fn a_proof_reaches_every_replica_and_shows_accounts() {
         submit(first, &altered).unwrap_err().kind().unwrap()
     };
     for byte in [0, 31, 40, 95, 96, 127] {
-        assert_eq!(refusal(&|proof| proof.proof.0[byte] ^= 1), ErrorKind::InvalidParams, "byte {byte}");
-        assert_eq!(refusal(&|proof| proof.headers[1].0[byte] ^= 1), ErrorKind::InvalidParams, "byte {byte}");
+        assert_eq!(
+            refusal(&|proof| proof.proof.0[byte] ^= 1),
+            ErrorKind::InvalidParams,
+            "byte {byte}"
+        );
+        assert_eq!(
+            refusal(&|proof| proof.headers[1].0[byte] ^= 1),
+            ErrorKind::InvalidParams,
+            "byte {byte}"
+        );
     }
     assert_eq!(refusal(&|proof| proof.proof.0.push(0)), ErrorKind::InvalidParams);
     assert_eq!(refusal(&|proof| proof.headers.swap(0, 1)), ErrorKind::InvalidParams);
@@ -58,8 +70,17 @@ fn a_proof_reaches_every_replica_and_shows_accounts() {
         let params = ByAddress { address: person.text() };
         let file = last.client.call::<methods::GetProof>(&params).unwrap().light.unwrap().0;
         assert!(file.len() <= 4096, "{} bytes", file.len());
-        let account = smt_verify::verify_development(&file, &genesis).unwrap().path.unwrap().shown.account().unwrap();
-        assert_eq!((account.address, account.entry), (person.address.0, Some((net.start_balance, 0))));
+        let account = smt_verify::verify_development(&file, &genesis)
+            .unwrap()
+            .path
+            .unwrap()
+            .shown
+            .account()
+            .unwrap();
+        assert_eq!(
+            (account.address, account.entry),
+            (person.address.0, Some((net.start_balance, 0)))
+        );
     }
 
     local.stop(last.node);
@@ -81,7 +102,8 @@ fn distant_pair(net: &Net) -> [&Person; 2] {
     [net.people.iter().max_by_key(shard).unwrap(), net.people.iter().min_by_key(shard).unwrap()]
 }
 
-/// Every node accepts a proof after that of genesis, and that proof shows a payment between distant shards.
+/// Every node accepts a proof after that of genesis, and that proof shows a payment between distant
+/// shards.
 fn is_proven(shards: u16, replicas: u8, epoch_ms: u32) -> (Local, Prover, Vec<SnapshotHeader>) {
     let local = Local::start(shards, replicas, epoch_ms);
     let (net, first) = (&local.net, &local.net.endpoints[0]);
@@ -93,11 +115,14 @@ fn is_proven(shards: u16, replicas: u8, epoch_ms: u32) -> (Local, Prover, Vec<Sn
     let epoch = home.info().unwrap().epoch.0;
     prover.prove();
     // The light client refuses a path beside a header of genesis.
-    let headers = std::iter::repeat_with(|| prover.prove_until(payer.shard.index() as usize, epoch))
-        .find(|headers| headers.iter().all(|header| header.epoch.0 > 0))
-        .unwrap();
+    let headers =
+        std::iter::repeat_with(|| prover.prove_until(payer.shard.index() as usize, epoch))
+            .find(|headers| headers.iter().all(|header| header.epoch.0 > 0))
+            .unwrap();
     for endpoint in &net.endpoints {
-        eventually(&format!("{} accepts the proof", endpoint.node), LONG, || prover.offer(endpoint, &headers));
+        eventually(&format!("{} accepts the proof", endpoint.node), LONG, || {
+            prover.offer(endpoint, &headers)
+        });
     }
     wait_proven(&net.endpoints, &headers);
 
@@ -108,10 +133,11 @@ fn is_proven(shards: u16, replicas: u8, epoch_ms: u32) -> (Local, Prover, Vec<Sn
     reader.fetch(first, &format!("--payment {id} --after account --out payment"));
     assert_eq!(reader.check("verify payment --after account").unwrap()["payment"]["amount"], "5");
     let table = home.info().unwrap().object;
-    let [as_text, as_hex] = [("--key none", "value"), ("--key-hex 6e6f6e65", "same-value")].map(|(key, file)| {
-        reader.fetch(first, &format!("--object {table} {key} --out {file}"));
-        reader.check(&format!("verify {file}")).unwrap()["object"].clone()
-    });
+    let [as_text, as_hex] =
+        [("--key none", "value"), ("--key-hex 6e6f6e65", "same-value")].map(|(key, file)| {
+            reader.fetch(first, &format!("--object {table} {key} --out {file}"));
+            reader.check(&format!("verify {file}")).unwrap()["object"].clone()
+        });
     assert_eq!((&as_text["value"], &as_text), (&json!(null), &as_hex));
     reader.fetch(first, "--out whole");
     let oldest = headers.iter().map(|header| header.dense.time_us).min().unwrap();
@@ -140,16 +166,19 @@ fn large_network_with_committees_of_nine_is_proven() {
 
 #[test]
 #[ignore = "needs optimised code: scripts/test release"]
-fn large_network_of_nine_shards_is_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what_it_knows() {
+fn large_network_of_nine_shards_is_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what_it_knows()
+ {
     let (mut local, prover, old) = is_proven(9, 3, 1000);
     let net = local.net.clone();
     let first = &net.endpoints[0];
-    let has_moved_on = |headers: &Vec<SnapshotHeader>| headers.iter().zip(&old).all(|(new, old)| new != old);
+    let has_moved_on =
+        |headers: &Vec<SnapshotHeader>| headers.iter().zip(&old).all(|(new, old)| new != old);
     let held = std::iter::repeat_with(|| prover.prove()).find(has_moved_on).unwrap();
     let next = eventually("a cut in which all shards have moved on", LONG, || {
         let round = prover.source.round().map_err(|error| error.to_string())?;
         let later = |old: &SnapshotHeader| {
-            Some(prover.source.header(old.shard, round).ok()??.header).filter(|new| new.epoch > old.epoch)
+            Some(prover.source.header(old.shard, round).ok()??.header)
+                .filter(|new| new.epoch > old.epoch)
         };
         held.iter().map(later).collect::<Option<Vec<_>>>().ok_or("some have not".to_owned())
     });
@@ -160,30 +189,48 @@ fn large_network_of_nine_shards_is_proven_and_a_node_refuses_what_contradicts_or
     };
     // The own shard, one of the own triad, and one of which this node hears nothing.
     for shard in [0, 1, 4] {
-        assert_eq!(offer(shard, &|header| header.supply.0 += 1), Err(ErrorKind::InvalidParams), "{shard} makes money");
-        assert_eq!(offer(shard, &|header| *header = old[shard].clone()), Ok(false), "{shard} goes back");
+        assert_eq!(
+            offer(shard, &|header| header.supply.0 += 1),
+            Err(ErrorKind::InvalidParams),
+            "{shard} makes money"
+        );
+        assert_eq!(
+            offer(shard, &|header| *header = old[shard].clone()),
+            Ok(false),
+            "{shard} goes back"
+        );
         let other = SnapshotHeader { state: Default::default(), ..held[shard].clone() };
-        assert_eq!(offer(shard, &|header| *header = other.clone()), Ok(false), "{shard} has another proven header");
+        assert_eq!(
+            offer(shard, &|header| *header = other.clone()),
+            Ok(false),
+            "{shard} has another proven header"
+        );
     }
     for shard in [0, 1] {
-        assert_eq!(offer(shard, &|header| header.state = Default::default()), Err(ErrorKind::InvalidParams));
+        assert_eq!(
+            offer(shard, &|header| header.state = Default::default()),
+            Err(ErrorKind::InvalidParams)
+        );
         assert_eq!(offer(shard, &|header| header.epoch.0 += 1000), Err(ErrorKind::NotYet));
     }
     assert_eq!(offer(4, &|header| header.committee = Field::from_u64(1)), Err(ErrorKind::NotYet));
     assert_eq!(offer(4, &|header| header.next = Field::from_u64(1)), Err(ErrorKind::NotYet));
     let later = eventually("a later header", LONG, || {
-        let header = first.snapshot(first.node.shard, None).map_err(|error| error.to_string())?.header.0;
+        let header =
+            first.snapshot(first.node.shard, None).map_err(|error| error.to_string())?.header.0;
         let header = SnapshotHeader::from_bytes(&header, usize::MAX).unwrap();
         if header.epoch > next[0].epoch { Ok(header) } else { Err("none yet".to_owned()) }
     });
-    // A credit brings a later header of a distant shard, and no clock of an earlier one can be ahead of it.
+    // A credit brings a later header of a distant shard, and no clock of an earlier one can be
+    // ahead of it.
     let [payer, payee] = distant_pair(&net);
     first.pay(&net.sign(payer, 1, payee, 5), WaitFor::Credited);
     first.expect_account(payee, net.start_balance + 10, 0);
     let ahead = offer(payer.shard.index() as usize, &|header| header.lamport.0 += 1 << 40);
     assert_eq!(ahead, Err(ErrorKind::InvalidParams));
     wait_proven([first], &held);
-    // A stranger's proof that is ahead in one shard alone does not keep out the proof of a whole cut.
+    // A stranger's proof that is ahead in one shard alone does not keep out the proof of a whole
+    // cut.
     assert!(prover.offer(first, &[&[later], &held[1..]].concat()).unwrap());
     assert_eq!(offer(4, &|_| {}), Ok(true));
 
@@ -211,11 +258,16 @@ fn a_prover_rests_until_anything_changes() {
         eventually("its proofs", LONG, || prover.work(&mut worker));
         prover.jobs.take().len()
     };
-    let mut settle = |what: &str| {
-        eventually(what, LONG, || if proofs_of_next_round() > 0 { Ok(()) } else { Err("no proof") });
-        eventually("rest", LONG, || if proofs_of_next_round() > 0 { Err("another proof") } else { Ok(()) });
-        assert_eq!(proofs_of_next_round(), 0, "empty cuts after {what}");
-    };
+    let mut settle =
+        |what: &str| {
+            eventually(what, LONG, || {
+                if proofs_of_next_round() > 0 { Ok(()) } else { Err("no proof") }
+            });
+            eventually("rest", LONG, || {
+                if proofs_of_next_round() > 0 { Err("another proof") } else { Ok(()) }
+            });
+            assert_eq!(proofs_of_next_round(), 0, "empty cuts after {what}");
+        };
     settle("the start");
     let [alice, bob] = net.pair(first.node.shard);
     first.pay(&net.sign(&alice, 0, &bob, 1), WaitFor::Snapshotted);
@@ -247,8 +299,9 @@ fn a_follower_gets_proofs_and_a_late_replica_does_not_wait_for_a_dead_shard() {
     // Gossip repeats messages for some seconds.
     std::thread::sleep(Duration::from_secs(6));
     let restarted = Running::start(home.run(nodes[3], &[&bootnode]));
-    let following =
-        Running::start(home.node("follower", &format!("--rpc 127.0.0.1:0 --follow 0 --bootnode {bootnode}")));
+    let following = Running::start(
+        home.node("follower", &format!("--rpc 127.0.0.1:0 --follow 0 --bootnode {bootnode}")),
+    );
     let late = Endpoint::new(nodes[3], restarted.rpc.clone());
     let follower = Endpoint::new(NodeId::follower(first.node.shard), following.rpc.clone());
     follower.wait_epoch(first.info().unwrap().epoch.0);
@@ -275,10 +328,16 @@ fn networks_without_proofs_say_why() {
     let empty = tempfile::tempdir().unwrap();
     let large = smt_genesis::Shape::new(1, 27, 7, 1000).genesis();
     assert!(
-        provable(&large, Some(empty.path())).unwrap_err().contains("no development key for 1 shards with 27 replicas")
+        provable(&large, Some(empty.path()))
+            .unwrap_err()
+            .contains("no development key for 1 shards with 27 replicas")
     );
     assert!(provable(&genesis(3), None).unwrap_err().contains("install the whole archive"));
-    assert!(provable(&genesis(3), Some(empty.path())).unwrap_err().contains("circuit step-3-3-2 is not in"));
+    assert!(
+        provable(&genesis(3), Some(empty.path()))
+            .unwrap_err()
+            .contains("circuit step-3-3-2 is not in")
+    );
     let named = smt_types::Genesis { purpose: Purpose::Value, ..genesis(3) };
     assert!(provable(&named, Some(empty.path())).unwrap_err().contains("verifying_key"));
 }

@@ -1,12 +1,15 @@
-//! Seats get new keys and shards new rules and budgets, in networks of processes. The procedures are the commands of `docs/operate/seats.md`.
+//! Seats get new keys and shards new rules and budgets, in networks of processes. The procedures
+//! are the commands of `docs/operate/seats.md`.
 //!
-//! In its blocks, `who$ command` is a command, and the lines below it are its output, where `…` stands for anything.
+//! In its blocks, `who$ command` is a command, and the lines below it are its output, where `…`
+//! stands for anything.
 
 use crate::objects_guide::is_as;
 use crate::support::join::{Home, Network, Running, SEED};
 use crate::support::load::Load;
 use crate::support::net::{
-    Caller, Endpoint, LONG, LONG_MS, Net, PROGRAM, Person, Rng, eventually, node, reserve_ports, seed, smt, turn, wire,
+    Caller, Endpoint, LONG, LONG_MS, Net, PROGRAM, Person, Rng, eventually, node, reserve_ports,
+    seed, smt, turn, wire,
 };
 use crate::support::prover::{Prover, Reader, wait_proven};
 use serde_json::json;
@@ -31,7 +34,8 @@ use std::process::Command;
 const GUIDE: &str = include_str!("../../../docs/operate/seats.md");
 const BALANCE: u64 = 1_000_000_000;
 
-/// A network whose operators share one working directory. Machines go by the names of their state directories.
+/// A network whose operators share one working directory. Machines go by the names of their state
+/// directories.
 struct Site {
     machines: BTreeMap<String, Running>,
     /// The network as it was at the start.
@@ -49,8 +53,10 @@ impl Site {
         for node in home.nodes() {
             let key = KeyFile::name(node);
             fs::rename(home.path("net/keys").join(&key), home.path(&key)).unwrap();
-            output(smt(&["init", "--first-start", "--state", &name(node)]).current_dir(&home.dir)).unwrap();
-            let mut command = smt(&["run", "--genesis", "genesis.bin", "--keys", &key, "--state", &name(node)]);
+            output(smt(&["init", "--first-start", "--state", &name(node)]).current_dir(&home.dir))
+                .unwrap();
+            let mut command =
+                smt(&["run", "--genesis", "genesis.bin", "--keys", &key, "--state", &name(node)]);
             command.args(bootnode.iter().flat_map(|peer| ["--bootnode", String::as_str(peer)]));
             let running = launch(command, &home);
             bootnode.get_or_insert(running.peer.clone());
@@ -60,15 +66,19 @@ impl Site {
         network.wait_meshed();
         let net = Net::attach(network.endpoints(), people, BALANCE);
         net.wait_ready();
-        let machines = network.running.into_iter().map(|(node, running)| (name(node), running)).collect();
+        let machines =
+            network.running.into_iter().map(|(node, running)| (name(node), running)).collect();
         Site { machines, net, bootnode: bootnode.unwrap(), home }
     }
 
     fn development(shards: &str, epoch_ms: &str) -> Site {
         let all = ShardAddress::all(u8::from(shards != "1"));
-        let people = all.flat_map(|shard| (0..4).map(move |index| load_account(SEED, shard, index))).collect();
+        let people = all
+            .flat_map(|shard| (0..4).map(move |index| load_account(SEED, shard, index)))
+            .collect();
         let home = Home::empty(shards, 3);
-        let mut genesis = home.genesis(&format!("--epoch-ms {epoch_ms} --seed {SEED} --accounts 10"));
+        let mut genesis =
+            home.genesis(&format!("--epoch-ms {epoch_ms} --seed {SEED} --accounts 10"));
         output(genesis.current_dir(&home.dir)).unwrap();
         Site::start(home, people)
     }
@@ -86,7 +96,8 @@ impl Site {
     /// What a command prints: its output if it succeeds, and else its error.
     fn try_at(&self, machine: &str, line: &str) -> Result<String, String> {
         let output = self.shell(machine, line).output().unwrap();
-        let [out, error] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+        let [out, error] =
+            [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
         if output.status.success() { Ok(out) } else { Err(error + &out) }
     }
 
@@ -97,7 +108,8 @@ impl Site {
     /// Repeats a command that changes nothing until it prints this.
     fn until(&self, machine: &str, line: &str, expected: &str) -> String {
         eventually(&format!("{machine}$ {line}\n{expected}\n"), LONG, || {
-            self.try_at(machine, line).and_then(|out| if is_as(expected, &out) { Ok(out) } else { Err(out) })
+            self.try_at(machine, line)
+                .and_then(|out| if is_as(expected, &out) { Ok(out) } else { Err(out) })
         })
     }
 
@@ -106,13 +118,17 @@ impl Site {
     }
 
     fn refuses(&self, machine: &str, words: &str, why: &str) {
-        let error = self.try_at(machine, &format!("smt-node {words} --state $state")).expect_err(words);
+        let error =
+            self.try_at(machine, &format!("smt-node {words} --state $state")).expect_err(words);
         assert!(error.lines().next().unwrap().contains(why), "{words}: {error}");
     }
 
     /// Writes `FILE.key` and `FILE.request`; returns the fingerprint.
     fn request(&self, seat: &str, file: &str) -> Fingerprint {
-        self.at("", &format!("smt-node seat request --genesis genesis.bin --seat {seat} --out {file}.key"));
+        self.at(
+            "",
+            &format!("smt-node seat request --genesis genesis.bin --seat {seat} --out {file}.key"),
+        );
         Request::read(&self.home.path(&format!("{file}.request"))).unwrap().fingerprint()
     }
 
@@ -120,7 +136,9 @@ impl Site {
     fn request_again(&self, keys: &str, file: &str) {
         let named = self.home.nodes().into_iter().find(|node| KeyFile::name(*node) == keys);
         let keys = KeyFile::read(&self.home.path(keys)).unwrap();
-        let genesis_hash = Digest(self.endpoint(self.machines.keys().next().unwrap()).info().unwrap().genesis_hash.0);
+        let genesis_hash = Digest(
+            self.endpoint(self.machines.keys().next().unwrap()).info().unwrap().genesis_hash.0,
+        );
         Request { genesis_hash, node: keys.node.or(named).unwrap(), keys: keys.secrets().public() }
             .create(&self.home.path(file))
             .unwrap();
@@ -139,7 +157,11 @@ impl Site {
 
     /// Starts a machine with the key file of its name.
     fn run_own(&mut self, machine: &str) {
-        self.run(machine, "smt-node run --genesis genesis.bin --keys $state.key --state $state --bootnode $bootnode");
+        self.run(
+            machine,
+            "smt-node run --genesis genesis.bin --keys $state.key --state $state --bootnode \
+             $bootnode",
+        );
     }
 
     fn kill(&mut self, machine: &str) {
@@ -148,7 +170,9 @@ impl Site {
 
     fn endpoint(&self, machine: &str) -> Endpoint {
         let rpc = Admin::read(&self.home.path(machine)).unwrap().rpc.clone();
-        let info = eventually(machine, LONG, || Endpoint::new(self.net.endpoints[0].node, rpc.clone()).info());
+        let info = eventually(machine, LONG, || {
+            Endpoint::new(self.net.endpoints[0].node, rpc.clone()).info()
+        });
         Endpoint::new(node(info.shard.0.parse().unwrap(), info.replica), rpc)
     }
 
@@ -156,11 +180,19 @@ impl Site {
         eventually(machine, LONG, || self.endpoint(machine).client.call::<GetSeats>(&Empty {}))
     }
 
-    /// Runs the commands of a section of the guide. `who` has the machines for each word before `$`; `shard` takes the place of shard 0.
+    /// Runs the commands of a section of the guide. `who` has the machines for each word before
+    /// `$`; `shard` takes the place of shard 0.
     fn follow_guide(&mut self, section: &str, shard: &str, who: &[(&str, &[&str])]) {
-        let block = GUIDE.split_once(&format!("## {section}\n")).unwrap().1.split_once("```sh\n").unwrap().1;
+        let block = GUIDE
+            .split_once(&format!("## {section}\n"))
+            .unwrap()
+            .1
+            .split_once("```sh\n")
+            .unwrap()
+            .1;
         let block = block.split_once("```").unwrap().0;
-        let block = block.replace(" 0-", &format!(" {shard}-")).replace(" 0/", &format!(" {shard}/"));
+        let block =
+            block.replace(" 0-", &format!(" {shard}-")).replace(" 0/", &format!(" {shard}/"));
         assert!(block.lines().count() <= 10, "{block}");
         let (mut lines, mut fingerprint) = (block.lines().peekable(), String::new());
         while let Some(line) = lines.next() {
@@ -187,7 +219,8 @@ impl Site {
         }
     }
 
-    /// Pays through a machine until the payee has the money; checks the receipt as a stranger would, with the genesis alone.
+    /// Pays through a machine until the payee has the money; checks the receipt as a stranger
+    /// would, with the genesis alone.
     fn pay(&self, machine: &str, payer: &Person, seq: u64, payee: &Person) -> PathBuf {
         let signed = self.net.sign(payer, seq, payee, 5);
         let endpoint = self.endpoint(machine);
@@ -200,7 +233,10 @@ impl Site {
     }
 
     fn verify(&self, receipt: &Path) {
-        self.at("", &format!("smt-node receipt verify {} --genesis genesis.bin", receipt.display()));
+        self.at(
+            "",
+            &format!("smt-node receipt verify {} --genesis genesis.bin", receipt.display()),
+        );
     }
 
     fn metrics(&self, machine: &str, name: &str) -> Vec<f64> {
@@ -261,13 +297,17 @@ fn a_lost_disk_is_replaced_under_load_and_the_shard_bears_the_next_failure() {
 
     // The genesis does not know the key of this bootnode.
     site.bootnode = site.machines["new"].peer.clone();
-    site.run("late", "smt-node run --genesis genesis.bin --follow 0 --state $state --bootnode $bootnode");
+    site.run(
+        "late",
+        "smt-node run --genesis genesis.bin --follow 0 --state $state --bootnode $bootnode",
+    );
     site.endpoint("late").wait_epoch(site.seats("new").epoch.0);
     site.pay("late", &near_payer, 3, &far_payer);
     site.check_nobody_is_blamed();
 }
 
-/// Every seat of a shard goes to a node that has fetched its state, while the payee's shard is down. The backlog takes several messages.
+/// Every seat of a shard goes to a node that has fetched its state, while the payee's shard is
+/// down. The backlog takes several messages.
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn a_backlog_of_credits_outlives_all_replicas_that_have_issued_it() {
@@ -282,7 +322,8 @@ fn a_backlog_of_credits_outlives_all_replicas_that_have_issued_it() {
     let gateway = site.endpoint("0-0");
     for seqs in Vec::from_iter(1..=CREDITS).chunks(1_000) {
         let sign = |seq: &u64| {
-            let plain = Payment::new(net.network, payer.key.public(), Seq(*seq), payee.address, Amount(1));
+            let plain =
+                Payment::new(net.network, payer.key.public(), Seq(*seq), payee.address, Amount(1));
             wire(&Payment { memo: Bounded::truncated(vec![7; 64]), ..plain }.sign(&payer.key))
         };
         let payments: Vec<_> = seqs.iter().map(sign).collect();
@@ -302,9 +343,14 @@ fn a_backlog_of_credits_outlives_all_replicas_that_have_issued_it() {
         site.request(&format!("0/{seat}"), new);
         site.run_own(new);
         site.approve(&[committee[(seat + 1) % 3], committee[(seat + 2) % 3]], new);
-        eventually("the hand-over", LONG, || if site.seats(new).since > since { Ok(()) } else { Err("not yet") });
+        eventually("the hand-over", LONG, || {
+            if site.seats(new).since > since { Ok(()) } else { Err("not yet") }
+        });
         site.endpoint(new).wait_epoch(site.seats(new).since.0 + 3);
-        assert!(site.endpoint(new).info().unwrap().first_epoch.0 > paid_by, "{new} has executed the cuts itself");
+        assert!(
+            site.endpoint(new).info().unwrap().first_epoch.0 > paid_by,
+            "{new} has executed the cuts itself"
+        );
         committee[seat] = new;
     }
     let file = format!(
@@ -314,10 +360,14 @@ fn a_backlog_of_credits_outlives_all_replicas_that_have_issued_it() {
     site.at("", &file);
     assert!(site.metrics("third", "smt_outbox_credits")[0] >= CREDITS as f64);
     assert!(fs::metadata(site.home.path("backlog")).unwrap().len() > CREDITS * 181);
-    site.at("", "smt-node snapshot import backlog --genesis genesis.bin --follow 0 --state imported");
+    site.at(
+        "",
+        "smt-node snapshot import backlog --genesis genesis.bin --follow 0 --state imported",
+    );
 
     down.iter().for_each(|machine| site.run_own(machine));
-    down.iter().for_each(|machine| site.endpoint(machine).expect_account(payee, BALANCE + 5 + CREDITS, 0));
+    down.iter()
+        .for_each(|machine| site.endpoint(machine).expect_account(payee, BALANCE + 5 + CREDITS, 0));
     site.check_nobody_is_blamed();
 }
 
@@ -327,7 +377,10 @@ fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
     let _turn = turn();
     let [alice, bob] = [1, 2].map(|seed| Person::new(SecretKey::from_seed([seed; 32]), 0));
     let home = Home::empty("1", 3);
-    home.found(&format!("epoch_ms = 200\n[accounts]\n{} = {BALANCE}", alice.address.to_bech32(Hrp::Main)));
+    home.found(&format!(
+        "epoch_ms = 200\n[accounts]\n{} = {BALANCE}",
+        alice.address.to_bech32(Hrp::Main)
+    ));
     let mut site = Site::start(home, Vec::new());
     let first = site.pay("root-1", &alice, 0, &bob);
 
@@ -336,10 +389,16 @@ fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
     site.refuses("root-0", &format!("{approve} --yes"), "for development networks");
     site.refuses("root-0", &format!("{approve} --confirm {key}"), "add --although-it-votes");
     let other = Fingerprint::of(&[7; 32]);
-    site.refuses("root-0", &format!("{approve} --although-it-votes --confirm {other}"), "another fingerprint");
+    site.refuses(
+        "root-0",
+        &format!("{approve} --although-it-votes --confirm {other}"),
+        "another fingerprint",
+    );
     site.refuses("root-2", approve, "has no say");
     let request = Request::read(&site.home.path("spare.request")).unwrap();
-    Request { genesis_hash: Digest([7; 32]), ..request }.create(&site.home.path("foreign.request")).unwrap();
+    Request { genesis_hash: Digest([7; 32]), ..request }
+        .create(&site.home.path("foreign.request"))
+        .unwrap();
     site.refuses("root-0", "seat approve foreign.request", "is for the network with genesis 0707");
     site.refuses("root-0", "rules approve 1 --confirm", "only rises");
     site.refuses("root-0", "rules approve 60000 --confirm", "knows rules up to");
@@ -348,20 +407,34 @@ fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
 
     // Nobody runs these keys, so a quorum of approvals changes nothing.
     for machine in ["root-0", "root-1"] {
-        site.at(machine, &format!("smt-node {approve} --state $state --although-it-votes --confirm {key}"));
+        site.at(
+            machine,
+            &format!("smt-node {approve} --state $state --although-it-votes --confirm {key}"),
+        );
     }
     site.endpoint("root-0").wait_epoch(site.seats("root-0").epoch.0 + 4);
-    site.until_status("root-0", "committee since epoch 0\n…approved by 0 of 2…but waits: no node with the new key");
+    site.until_status(
+        "root-0",
+        "committee since epoch 0\n…approved by 0 of 2…but waits: no node with the new key",
+    );
     site.at("root-0", &format!("smt-node seat withdraw {key} --state $state"));
     // Now somebody does, and one approval is left.
     site.run_own("spare");
-    site.until("spare", "smt-node status --state $state", &format!("…key {key} waits for seat root/2…"));
+    site.until(
+        "spare",
+        "smt-node status --state $state",
+        &format!("…key {key} waits for seat root/2…"),
+    );
     site.until_status("root-0", "approved by 1 of 2; missing: root/0\n  its node follows");
     assert_eq!(site.metrics("root-0", "smt_approvals{"), [0.0, 1.0, 0.0]);
     site.kill("spare");
 
     site.request_again("root-1.key", "back.request");
-    site.follow_guide("A planned change of keys", "root", &[("own", &["root-1"]), ("others", &["root-0", "root-2"])]);
+    site.follow_guide(
+        "A planned change of keys",
+        "root",
+        &[("own", &["root-1"]), ("others", &["root-0", "root-2"])],
+    );
     site.refuses("root-0", "seat approve back.request", "has served in this shard before");
     site.refuses("root-0", "seat approve root-1b.request", "nothing is left to approve");
     let seated = Fingerprint::of(&site.seats("root-0").seats[1].key.0);
@@ -381,7 +454,8 @@ fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn new_budgets_need_a_quorum_reach_followers_and_survive_a_restart() {
-    const FOLLOW: &str = "smt-node run --genesis genesis.bin --follow root --state $state --bootnode $bootnode";
+    const FOLLOW: &str =
+        "smt-node run --genesis genesis.bin --follow root --state $state --bootnode $bootnode";
     let _turn = turn();
     let home = Home::empty("1", 3);
     let flags = format!("--epoch-ms 200 --seed {SEED} --accounts 10 --public-limits");
@@ -391,7 +465,9 @@ fn new_budgets_need_a_quorum_reach_followers_and_survive_a_restart() {
     site.refuses("root-0", "budgets approve --confirm", "name --fuel-per-second");
     site.refuses("root-0", "budgets approve --fuel-per-second 5 --confirm", "must be between");
     site.refuses("root-0", "budgets withdraw", "no open approval");
-    let approve = |fuel: u64| format!("smt-node budgets approve --fuel-per-second {fuel} --state $state --confirm");
+    let approve = |fuel: u64| {
+        format!("smt-node budgets approve --fuel-per-second {fuel} --state $state --confirm")
+    };
 
     // Approvals of different numbers do not add up.
     assert!(site.at("root-0", &approve(7_000_000)).contains("of memory"));
@@ -405,16 +481,27 @@ fn new_budgets_need_a_quorum_reach_followers_and_survive_a_restart() {
     site.run_own("root-1");
     site.run("late", FOLLOW);
     for machine in ["root-0", "root-1", "follower", "late"] {
-        site.endpoint(machine).wait_until("has the budgets", |info| info.limits.bytes_per_second.0 == 8 << 20);
-        assert_eq!(site.metrics(machine, "smt_budget_per_second{"), [150_000_000.0, f64::from(8 << 20)]);
+        site.endpoint(machine)
+            .wait_until("has the budgets", |info| info.limits.bytes_per_second.0 == 8 << 20);
+        assert_eq!(
+            site.metrics(machine, "smt_budget_per_second{"),
+            [150_000_000.0, f64::from(8 << 20)]
+        );
     }
-    site.until("follower", "smt-node status --state $state", "…150000000 fuel and 8388608 bytes a second…");
+    site.until(
+        "follower",
+        "smt-node status --state $state",
+        "…150000000 fuel and 8388608 bytes a second…",
+    );
 
     // They can fall again, and what is not named stays.
     all[1..].iter().for_each(|machine| drop(site.at(machine, &approve(50_000_000))));
     site.until_status("follower", "objects have budgets of 50000000 fuel and 8388608 bytes");
     site.until_status("root-0", "objects have budgets of 50000000 fuel");
-    assert!(site.at("root-0", &approve(50_000_000)).contains("already has these budgets"), "after the quorum");
+    assert!(
+        site.at("root-0", &approve(50_000_000)).contains("already has these budgets"),
+        "after the quorum"
+    );
     assert_eq!(site.seats("follower").budgets.number, 2);
     site.check_nobody_is_blamed();
 }
@@ -427,7 +514,8 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     let [alice, bob] = site.net.pair(ShardAddress::ROOT);
     site.pay("root-2", &alice, 0, &bob);
 
-    // Two requests for one seat, both approved: one gets it, and the approvals of the other are void.
+    // Two requests for one seat, both approved: one gets it, and the approvals of the other are
+    // void.
     site.kill("root-2");
     let rivals = ["a", "b"].map(|file| (file, site.request("root-2", file)));
     rivals.iter().for_each(|(file, _)| site.approve(&["root-0", "root-1"], file));
@@ -449,12 +537,18 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     };
     wait_void();
     // The same approvals again, as from a backup, while the loser still follows.
-    folders.iter().for_each(|folder| approved.iter().for_each(|approval| folder.write(approval).unwrap()));
+    folders
+        .iter()
+        .for_each(|folder| approved.iter().for_each(|approval| folder.write(approval).unwrap()));
     wait_void();
 
     // The removed replica returns with its store, and follows. It cannot help to a quorum.
     site.run_own("root-2");
-    site.until("root-2", "smt-node status --state $state", "follower of…has lost seat root/2 and never votes again…");
+    site.until(
+        "root-2",
+        "smt-node status --state $state",
+        "follower of…has lost seat root/2 and never votes again…",
+    );
     site.pay("root-2", &alice, 1, &bob);
     assert_eq!(site.metrics("root-2", "smt_voting"), [0.0]);
     site.refuses("root-2", "rules approve 2", "has no seat");
@@ -463,7 +557,8 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     site.kill(loser);
     site.kill("root-2");
 
-    // Requests for two seats at once, whose replicas run. One comes first; the other needs the word of the new member then.
+    // Requests for two seats at once, whose replicas run. One comes first; the other needs the word
+    // of the new member then.
     let both = [("c", "root-1", winner), ("d", winner, "root-1")];
     let keys = [site.request("root-1", "c"), site.request("root-2", "d")];
     both.iter().for_each(|(file, _, other)| site.approve(&["root-0", other], file));
@@ -473,7 +568,10 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
         (0..2).find(|at| Fingerprint::of(&seats[at + 1].key.0) == keys[*at]).ok_or("neither")
     });
     let ((early, ..), (late, late_seat, _)) = (both[first], both[1 - first]);
-    site.until_status(early, &format!("done: seat root/{}…approved by 1 of 2; missing: root/{}", first + 1, first + 1));
+    site.until_status(
+        early,
+        &format!("done: seat root/{}…approved by 1 of 2; missing: root/{}", first + 1, first + 1),
+    );
     assert!(folders[0].file(Name::Seat(keys[1 - first])).exists());
     site.approve(&[early], late);
     site.until_status(late, &format!("done: seat root/{}", 2 - first));
@@ -490,29 +588,45 @@ fn keys_that_got_their_seat_later_vote_only_from_the_store_that_waited_for_it() 
     let _turn = turn();
     let mut site = Site::development("1", "200");
     let [alice, bob] = site.net.pair(ShardAddress::ROOT);
-    site.run("follower", "smt-node run --genesis genesis.bin --follow root --state $state --bootnode $bootnode");
+    site.run(
+        "follower",
+        "smt-node run --genesis genesis.bin --follow root --state $state --bootnode $bootnode",
+    );
     site.kill("root-2");
     site.request("root-2", "new");
     site.run_own("new");
     site.approve(&["root-0", "root-1"], "new");
     site.until_status("new", "done: seat root/2 votes");
     site.kill("new");
-    std::thread::sleep(std::time::Duration::from_micros(smt_types::clock::MAX_DRIFT_US + 2_000_000));
+    std::thread::sleep(std::time::Duration::from_micros(
+        smt_types::clock::MAX_DRIFT_US + 2_000_000,
+    ));
 
-    // With an empty directory it has the identity that its peers know as a replica's, and they do not let it in as a follower.
-    site.run("unmounted", "smt-node run --genesis genesis.bin --keys new.key --state $state --bootnode $bootnode");
+    // With an empty directory it has the identity that its peers know as a replica's, and they do
+    // not let it in as a follower.
+    site.run(
+        "unmounted",
+        "smt-node run --genesis genesis.bin --keys new.key --state $state --bootnode $bootnode",
+    );
     site.machines["root-0"].process.wait_error("does not prove to have its consensus key");
     let reports = |site: &Site, machine: &str, words: &str| {
-        let endpoint = Endpoint::new(node(ShardAddress::ROOT, 2), site.machines[machine].rpc.clone());
-        endpoint.wait_until(words, |info| info.readiness_reasons.iter().any(|reason| reason.contains(words)));
+        let endpoint =
+            Endpoint::new(node(ShardAddress::ROOT, 2), site.machines[machine].rpc.clone());
+        endpoint.wait_until(words, |info| {
+            info.readiness_reasons.iter().any(|reason| reason.contains(words))
+        });
     };
     reports(&site, "unmounted", "start it with the state directory in which it waited");
     site.kill("unmounted");
 
-    // These two have identities of their own. The follower's store is older than the seat, but it has not run with these keys.
+    // These two have identities of their own. The follower's store is older than the seat, but it
+    // has not run with these keys.
     site.at("fresh", "smt-node init --state $state");
     for machine in ["fresh", "follower"] {
-        site.run(machine, "smt-node run --genesis genesis.bin --keys new.key --state $state --bootnode $bootnode");
+        site.run(
+            machine,
+            "smt-node run --genesis genesis.bin --keys new.key --state $state --bootnode $bootnode",
+        );
         reports(&site, machine, "had the seat before");
         site.kill(machine);
     }
@@ -534,14 +648,18 @@ fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
     let genesis = prover.prove();
     prover.prove_until(0, 3);
     reader.fetch(&site.endpoint("0-0"), &format!("--account {} --out old", near.text()));
-    let changes = [("0-2", "a", ["0-0", "0-1"]), ("2-2", "b", ["2-0", "2-1"]), ("0-1", "c", ["0-0", "a"])];
+    let changes =
+        [("0-2", "a", ["0-0", "0-1"]), ("2-2", "b", ["2-0", "2-1"]), ("0-1", "c", ["0-0", "a"])];
     for (seq, (seat, machine, others)) in (1..).zip(changes) {
         site.kill(seat);
         site.request(seat, machine);
         site.run_own(machine);
         site.approve(&others, machine);
         eventually(machine, LONG, || match site.endpoint(machine).info() {
-            Ok(info) if format!("{}-{}", info.shard.0, info.replica) == seat && info.readiness == Readiness::Ready => {
+            Ok(info)
+                if format!("{}-{}", info.shard.0, info.replica) == seat
+                    && info.readiness == Readiness::Ready =>
+            {
                 Ok(())
             }
             other => Err(format!("{other:?}")),
@@ -549,35 +667,58 @@ fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
         site.pay("1-0", &near, seq, &far);
     }
     let id = first.file_stem().unwrap().display();
-    // Only 0-0 has this receipt, and a newcomer is ready as soon as it is connected to one of the others.
-    let fetch = format!("smt-node wallet receipt {id} --wallet-dir wallet --rpc {}", site.endpoint("c").client.url());
+    // Only 0-0 has this receipt, and a newcomer is ready as soon as it is connected to one of the
+    // others.
+    let fetch = format!(
+        "smt-node wallet receipt {id} --wallet-dir wallet --rpc {}",
+        site.endpoint("c").client.url()
+    );
     site.until("", &fetch, "…signed by the committee of epochs 0 to…");
 
-    // A prover that starts only now, at a newcomer. Statements are checked as the circuit checks them.
+    // A prover that starts only now, at a newcomer. Statements are checked as the circuit checks
+    // them.
     let late = Prover::at(&site.endpoint("c"));
     let proven = late.prove_until(0, site.endpoint("c").info().unwrap().epoch.0);
     let updates = late.jobs.take().into_iter().flat_map(|job| match job.circuit {
         Circuit::Step(step) => step.updates,
         Circuit::Join(_) => Vec::new(),
     });
-    let closed: Vec<_> = updates.filter(|new| new.header.is_closing()).map(|new| new.header.shard.index()).collect();
+    let closed: Vec<_> =
+        updates.filter(|new| new.header.is_closing()).map(|new| new.header.shard.index()).collect();
     assert_eq!(closed, [0, 2, 0]);
-    // Every node follows the proofs through the hand-overs, and so does a reader. The newcomer has to ask another replica for the link.
-    wait_proven(&site.machines.keys().map(|machine| site.endpoint(machine)).collect::<Vec<_>>(), &proven);
+    // Every node follows the proofs through the hand-overs, and so does a reader. The newcomer has
+    // to ask another replica for the link.
+    wait_proven(
+        &site.machines.keys().map(|machine| site.endpoint(machine)).collect::<Vec<_>>(),
+        &proven,
+    );
     reader.fetch(&site.endpoint("c"), "--after old --out new");
     assert_eq!(reader.check("verify new --after old").unwrap()["account"]["next_seq"], "4");
     let mut leaked = proven.clone();
     let old_keys = genesis[2].committee;
-    (leaked[2].epoch.0, leaked[2].committee, leaked[2].next) = (leaked[2].epoch.0 + 1, old_keys, old_keys);
+    (leaked[2].epoch.0, leaked[2].committee, leaked[2].next) =
+        (leaked[2].epoch.0 + 1, old_keys, old_keys);
     leaked[2].dense.time_us += 1;
-    assert_eq!(prover.offer(&site.endpoint("c"), &leaked).unwrap_err().kind(), Some(ErrorKind::InvalidParams));
+    assert_eq!(
+        prover.offer(&site.endpoint("c"), &leaked).unwrap_err().kind(),
+        Some(ErrorKind::InvalidParams)
+    );
 
     let export = "smt-node snapshot export --genesis genesis.bin";
     site.at("", &format!("{export} running.snapshot --shard 0 --from {}", site.machines["c"].peer));
-    site.at("", "smt-node snapshot import running.snapshot --genesis genesis.bin --follow 0 --state copy");
+    site.at(
+        "",
+        "smt-node snapshot import running.snapshot --genesis genesis.bin --follow 0 --state copy",
+    );
     site.at("", &format!("{export} stopped.snapshot --shard 0 --state copy"));
-    site.at("", "smt-node snapshot import stopped.snapshot --genesis genesis.bin --follow 0 --state late");
-    site.run("late", "smt-node run --genesis genesis.bin --follow 0 --state $state --bootnode $bootnode");
+    site.at(
+        "",
+        "smt-node snapshot import stopped.snapshot --genesis genesis.bin --follow 0 --state late",
+    );
+    site.run(
+        "late",
+        "smt-node run --genesis genesis.bin --follow 0 --state $state --bootnode $bootnode",
+    );
     site.endpoint("late").wait_epoch(site.seats("c").epoch.0);
     site.pay("late", &near, 4, &far);
     // A follower passes its prover's proofs on.

@@ -1,4 +1,5 @@
-//! Replicas without their state fetch it from others. They vote only if none of their signed records is lost.
+//! Replicas without their state fetch it from others. They vote only if none of their signed
+//! records is lost.
 
 use crate::pruning::{retain, wait_pruned};
 use crate::support::dropsync::Disk;
@@ -8,11 +9,16 @@ use crate::support::times::Times;
 use serde_json::json;
 use smt_api::ErrorKind;
 use smt_api::methods::{GetActivity, GetOperations, GetProof};
-use smt_api::schema::{ActivityQuery, ByAddress, NodeInfo, OperationsQuery, Readiness, Stage, WaitFor};
+use smt_api::schema::{
+    ActivityQuery, ByAddress, NodeInfo, OperationsQuery, Readiness, Stage, WaitFor,
+};
 use smt_api::wire::Decimal;
 use smt_consensus::Ledger as _;
 use smt_genesis::network_of;
-use smt_gossip::{Admission, Bytes, Challenge, PeerAddr, PeerRole, SwarmConfig, SwarmEvent, keypair_from_seed, spawn};
+use smt_gossip::{
+    Admission, Bytes, Challenge, PeerAddr, PeerRole, SwarmConfig, SwarmEvent, keypair_from_seed,
+    spawn,
+};
 use smt_harness::{Signal, probe};
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES, ShardLedger};
 use smt_node::run::replica_files::read_genesis;
@@ -50,8 +56,13 @@ impl Admission for Stranger {
 impl Strangers {
     /// Nine for each of `peers`, each with as many questions as a guest may have.
     fn come(home: &Home, peers: &[PeerAddr]) -> Strangers {
-        let (network, genesis_hash) = network_of(&read_genesis(&home.path("net/genesis.bin")).unwrap()).unwrap();
-        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+        let (network, genesis_hash) =
+            network_of(&read_genesis(&home.path("net/genesis.bin")).unwrap()).unwrap();
+        let runtime = tokio::runtime::Builder::new_multi_thread()
+            .worker_threads(1)
+            .enable_all()
+            .build()
+            .unwrap();
         let asked = Arc::new(AtomicUsize::new(0));
         let question = json!({"method": "wait_credited", "params": {"ids": ["01".repeat(32)], "timeout_ms": 60_000}});
         let question = Bytes::from(question.to_string());
@@ -60,7 +71,10 @@ impl Strangers {
             seed[..8].copy_from_slice(&(number as u64).to_le_bytes());
             let keypair = keypair_from_seed(&mut seed).unwrap();
             let tag = tag(network.id, genesis_hash);
-            let config = SwarmConfig { ask_only: true, ..SwarmConfig::loopback(keypair, tag, Arc::new(Stranger), &[]) };
+            let config = SwarmConfig {
+                ask_only: true,
+                ..SwarmConfig::loopback(keypair, tag, Arc::new(Stranger), &[])
+            };
             let (asked, question, to) = (asked.clone(), question.clone(), to.clone());
             runtime.spawn(async move {
                 let (swarm, mut events) = spawn(config).await.unwrap();
@@ -73,7 +87,10 @@ impl Strangers {
                         tokio::time::sleep(Duration::from_millis(20)).await;
                     }
                 };
-                futures::future::join3(ask(), ask(), async { while events.recv().await.is_some() {} }).await;
+                futures::future::join3(ask(), ask(), async {
+                    while events.recv().await.is_some() {}
+                })
+                .await;
             });
         }
         Strangers { _runtime: runtime, asked }
@@ -97,7 +114,8 @@ fn telling(mut command: Command) -> Command {
 /// Waits until a replica says that it will not vote, and why.
 fn wait_silent(endpoint: &Endpoint, words: &str) -> NodeInfo {
     endpoint.wait_until(&format!("does not vote: {words}"), |info| {
-        info.readiness == Readiness::Stopped && info.readiness_reasons.iter().any(|reason| reason.contains(words))
+        info.readiness == Readiness::Stopped
+            && info.readiness_reasons.iter().any(|reason| reason.contains(words))
     })
 }
 
@@ -134,7 +152,8 @@ fn a_new_replica_takes_the_state_of_its_shard_and_votes() {
     // It has no header from before its state.
     net.check_same_history(0);
 
-    // Another replica of the shard hangs. A node that always asks it first gets the shard's activity from the new one.
+    // Another replica of the shard hangs. A node that always asks it first gets the shard's
+    // activity from the new one.
     let mut hanging = network.running.remove(&nodes[1]).unwrap();
     hanging.process.signal(Signal::STOP);
     eventually("all shards answer", LONG, || {
@@ -170,8 +189,12 @@ fn the_newest_operations_end_where_a_replica_has_missed_some() {
     let mut network = Network::start_with(&home, retain);
     let net = network.net();
     let mut caller = Caller::new(net.at(first), net.people[0].key.clone());
-    let query =
-        OperationsQuery { object: caller.object.clone(), from: None, before: Some(Decimal(u64::MAX)), limit: None };
+    let query = OperationsQuery {
+        object: caller.object.clone(),
+        from: None,
+        before: Some(Decimal(u64::MAX)),
+        limit: None,
+    };
     let mut add = |at: &Endpoint| caller.call(at, "add", &json!(["n", 1])).1;
     add(net.at(away));
     net.at(away).wait_epoch(net.at(away).info().unwrap().epoch.0 + 3);
@@ -186,9 +209,13 @@ fn the_newest_operations_end_where_a_replica_has_missed_some() {
     let back = Running::start(telling(home.run(away, &[&network.running[&first].peer])));
     back.process.wait_error("continues from a fetched state");
     let (endpoint, last) = (Endpoint::new(away, back.rpc.clone()), add(net.at(first)));
-    eventually("only the operation after the gap", LONG, || match endpoint.client.call::<GetOperations>(&query) {
-        Ok(page) if page.operations.iter().map(|operation| operation.ordinal.0).eq([last]) => Ok(()),
-        other => Err(format!("{other:?}")),
+    eventually("only the operation after the gap", LONG, || {
+        match endpoint.client.call::<GetOperations>(&query) {
+            Ok(page) if page.operations.iter().map(|operation| operation.ordinal.0).eq([last]) => {
+                Ok(())
+            }
+            other => Err(format!("{other:?}")),
+        }
     });
 }
 
@@ -224,7 +251,8 @@ fn two_live_nodes_with_one_consensus_key_both_stop_voting() {
     let elsewhere = Home::empty("1", 3);
     std::fs::create_dir(elsewhere.path("net")).unwrap();
     for part in ["genesis.bin", "keys"] {
-        std::os::unix::fs::symlink(home.path("net").join(part), elsewhere.path("net").join(part)).unwrap();
+        std::os::unix::fs::symlink(home.path("net").join(part), elsewhere.path("net").join(part))
+            .unwrap();
     }
     elsewhere.init(nodes[2]);
     let twin = Running::start(elsewhere.run(nodes[2], &[&network.running[&nodes[0]].peer]));
@@ -268,11 +296,14 @@ fn serve_as_a_follower(times: Times) {
         command.args(more);
         command
     };
-    let mut follower = Running::start(telling(follow(&["--bootnode", &network.running[&nodes[4]].peer])));
+    let mut follower =
+        Running::start(telling(follow(&["--bootnode", &network.running[&nodes[4]].peer])));
     let place = NodeId::follower(shards[0]);
     let wait_ready = |follower: &Running| {
         let endpoint = Endpoint::new(place, follower.rpc.clone());
-        endpoint.wait_until("is ready", |info| info.readiness == Readiness::Ready && info.epoch.0 >= FAR);
+        endpoint.wait_until("is ready", |info| {
+            info.readiness == Readiness::Ready && info.epoch.0 >= FAR
+        });
         endpoint
     };
     let endpoint = wait_ready(&follower);
@@ -291,7 +322,11 @@ fn serve_as_a_follower(times: Times) {
     caller.call(&endpoint, "put", &json!(["colour", "red"]));
     assert_eq!(endpoint.read(&caller.object, "get", &json!(["colour"])), "red");
     // Even the longest, which the follower forwards in hexadecimal.
-    caller.call(&endpoint, "put", &json!(["k", "v".repeat(smt_types::operation::MAX_ARGUMENT_BYTES - 6)]));
+    caller.call(
+        &endpoint,
+        "put",
+        &json!(["k", "v".repeat(smt_types::operation::MAX_ARGUMENT_BYTES - 6)]),
+    );
     // It has computed the same state, and proves accounts of its own shard by itself.
     let mut both = net.clone();
     both.endpoints.push(endpoint.clone());
@@ -307,15 +342,23 @@ fn serve_as_a_follower(times: Times) {
         if account.balance.0 == BALANCE + 3 { Ok(()) } else { Err(format!("{account:?}")) }
     });
     // Where bounds on time apply, the first attempt to read has to succeed.
-    let read_far = || drop(eventually("a distant account", times.limit(Duration::ZERO), || endpoint.account(&far)));
+    let read_far = || {
+        drop(eventually("a distant account", times.limit(Duration::ZERO), || {
+            endpoint.account(&far)
+        }))
+    };
     let limit_ms = |bound_ms: u32| if times == Times::Bounded { bound_ms } else { LONG_MS };
 
-    // Neither strangers who wait at every replica for what never comes, nor clients of its own who do, take its places.
-    let peers: Vec<PeerAddr> = network.running.values().map(|running| running.peer.parse().unwrap()).collect();
+    // Neither strangers who wait at every replica for what never comes, nor clients of its own who
+    // do, take its places.
+    let peers: Vec<PeerAddr> =
+        network.running.values().map(|running| running.peer.parse().unwrap()).collect();
     let strangers = Strangers::come(&home, &peers);
     let early: Vec<_> = (5..15).map(|seq| net.sign(&far, seq, &bob, 1)).collect();
     std::thread::scope(|scope| {
-        let waiting = early.iter().map(|signed| scope.spawn(|| endpoint.submit(signed, WaitFor::Final, 3_000)));
+        let waiting = early
+            .iter()
+            .map(|signed| scope.spawn(|| endpoint.submit(signed, WaitFor::Final, 3_000)));
         let waiting: Vec<_> = waiting.collect();
         strangers.wait();
         for _ in 0..20 {
@@ -325,19 +368,27 @@ fn serve_as_a_follower(times: Times) {
         for client in waiting {
             let error = client.join().unwrap().unwrap_err();
             // That each of these clients gets a place within its three seconds is a bound on time.
-            let had_no_place = times == Times::Unbounded && error.kind() == Some(ErrorKind::Overloaded);
-            let has_waited = [Some(ErrorKind::Timeout), Some(ErrorKind::Expired)].contains(&error.kind());
+            let had_no_place =
+                times == Times::Unbounded && error.kind() == Some(ErrorKind::Overloaded);
+            let has_waited =
+                [Some(ErrorKind::Timeout), Some(ErrorKind::Expired)].contains(&error.kind());
             assert!(has_waited || had_no_place, "{error}");
         }
     });
     drop(strangers);
-    // No replica that hangs silences its shard, even before lost pings end its connection. The follower is connected to two of that shard's
-    // replicas, and asks the lower one first.
+    // No replica that hangs silences its shard, even before lost pings end its connection. The
+    // follower is connected to two of that shard's replicas, and asks the lower one first.
     let is_connected = |node: &&NodeId| {
-        let found = probe::metrics(&follower.rpc, &format!("smt_peer_connected{{replica=\"{node}\"}}")).unwrap();
+        let found =
+            probe::metrics(&follower.rpc, &format!("smt_peer_connected{{replica=\"{node}\"}}"))
+                .unwrap();
         found.iter().any(|(_, value)| *value > 0.0)
     };
-    let hanging = &mut network.running.get_mut(nodes[6..].iter().find(is_connected).unwrap()).unwrap().process;
+    let hanging = &mut network
+        .running
+        .get_mut(nodes[6..].iter().find(is_connected).unwrap())
+        .unwrap()
+        .process;
     hanging.signal(Signal::STOP);
     // The follower has room for two requests to each replica.
     for _ in 0..2 {
@@ -353,7 +404,8 @@ fn serve_as_a_follower(times: Times) {
     assert!(!follower.process.errors().contains("fetched state"), "{}", follower.process.errors());
 
     Process::spawn(follow(&["--keys", "some.key"])).refused(&["follow", "keys"]);
-    Process::spawn(home.node("nowhere", "--rpc 127.0.0.1:0 --follow 0.1")).refused(&["no shard 0.1", "3"]);
+    Process::spawn(home.node("nowhere", "--rpc 127.0.0.1:0 --follow 0.1"))
+        .refused(&["no shard 0.1", "3"]);
 }
 
 #[test]
@@ -406,9 +458,12 @@ fn a_snapshot_is_exported_checked_and_started_from() {
     let broken = home.path("broken").to_str().unwrap().to_owned();
     let fresh = home.path("fresh");
     let into = [("--state", fresh.clone()), ("--follow", "root".into())];
-    for (at, words) in
-        [(whole.len() - 1, "incomplete"), (whole.len() - 9, "incomplete"), (200, "incomplete"), (3, "no snapshot")]
-    {
+    for (at, words) in [
+        (whole.len() - 1, "incomplete"),
+        (whole.len() - 9, "incomplete"),
+        (200, "incomplete"),
+        (3, "no snapshot"),
+    ] {
         std::fs::write(&broken, &whole[..at]).unwrap();
         Process::spawn(snapshot(&["import", &broken], &into)).refused(&[words]);
     }
@@ -420,13 +475,18 @@ fn a_snapshot_is_exported_checked_and_started_from() {
     }
     assert!(!fresh.exists());
 
-    // A power loss in any sync of an import leaves the whole state or nothing: never a store that begins at genesis.
+    // A power loss in any sync of an import leaves the whole state or nothing: never a store that
+    // begins at genesis.
     for kill_at in 1.. {
         let disk = Disk::new();
         let state = disk.dir().join("state");
-        let mut import = snapshot(&["import", &text], &[("--state", state.clone()), ("--follow", "root".into())]);
+        let mut import = snapshot(
+            &["import", &text],
+            &[("--state", state.clone()), ("--follow", "root".into())],
+        );
         disk.attach(&mut import);
-        let is_done = import.env("DROPSYNC_KILL_AT", kill_at.to_string()).output().unwrap().status.success();
+        let is_done =
+            import.env("DROPSYNC_KILL_AT", kill_at.to_string()).output().unwrap().status.success();
         disk.lose_power();
         if Store::exists(&state) {
             let context = StoreContext::new(1 << 20, 1 << 19);
@@ -442,9 +502,12 @@ fn a_snapshot_is_exported_checked_and_started_from() {
         }
     }
 
-    // A replica that has signed before starts from the snapshot, and does not vote. If its operator wrongly declares a first start, its peers
-    // stop it.
-    let cases = [(&text, false, "had the seat before"), (&second, true, "signed by this replica that its store lacks")];
+    // A replica that has signed before starts from the snapshot, and does not vote. If its operator
+    // wrongly declares a first start, its peers stop it.
+    let cases = [
+        (&text, false, "had the seat before"),
+        (&second, true, "signed by this replica that its store lacks"),
+    ];
     for (file, is_declared, reason) in cases {
         std::fs::remove_dir_all(home.state(nodes[2])).unwrap();
         if is_declared {

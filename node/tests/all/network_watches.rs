@@ -22,7 +22,9 @@ const LIST: u32 = 5;
 
 pub fn metric(endpoint: &Endpoint, name: &str) -> u64 {
     let (_, text) = smt_harness::probe::get(endpoint.client.url(), "/metrics").unwrap();
-    text.lines().find_map(|line| line.strip_prefix(name)?.trim().strip_suffix(".0")?.parse().ok()).unwrap()
+    text.lines()
+        .find_map(|line| line.strip_prefix(name)?.trim().strip_suffix(".0")?.parse().ok())
+        .unwrap()
 }
 
 pub fn getter(object: &AddressText, method: u32, arguments: Value) -> Value {
@@ -75,7 +77,8 @@ fn subscriber_gets_the_call_that_destroys_its_object() {
     let (local, wallet) = (Local::start(1, 3, 300), tempfile::tempdir().unwrap());
     let at = &local.net.endpoints[0];
     let club = publish(at, &wallet, "club");
-    let mut socket = Socket::subscribe(at.client.url(), json!({ "topic": "object", "address": club }));
+    let mut socket =
+        Socket::subscribe(at.client.url(), json!({ "topic": "object", "address": club }));
     assert!(socket.next()["error"].is_null());
     let closed = object(at, &wallet, &["call", &club.0, "close"]);
     assert_eq!(closed["ok"], true, "{closed}");
@@ -99,7 +102,10 @@ fn write_wakes_one_of_a_thousand_watches_on_a_connection() {
 
     // A client would take an older ordinal as a sign that the node is behind.
     socket.send(0, "smt_subscribe", getter(&caller.object, GET, json!(["key 7"])));
-    assert!(notification(&mut socket)["event"]["ordinal"].as_str().unwrap().parse::<u64>().unwrap() >= newest);
+    assert!(
+        notification(&mut socket)["event"]["ordinal"].as_str().unwrap().parse::<u64>().unwrap()
+            >= newest
+    );
     drop(socket);
     eventually("their memory is freed", LONG, || match metric(at, "smt_rpc_held_bytes") {
         0 => Ok(()),
@@ -115,34 +121,56 @@ fn getter_that_reads_the_time_follows_it() {
     let body = "(i64.store (i32.const 201) (call $time))
         (call $answer (i32.const 200) (i32.const 9))";
     let path = wallet.path().join("clock.wasm");
-    std::fs::write(&path, Source { more: data(200, &[0x1b]), ..Source::new(&[(1, body)]) }.module()).unwrap();
+    std::fs::write(
+        &path,
+        Source { more: data(200, &[0x1b]), ..Source::new(&[(1, body)]) }.module(),
+    )
+    .unwrap();
     let made = object(at, &wallet, &["publish", path.to_str().unwrap()]);
     let clock: AddressText = made["object"].as_str().unwrap_or_else(|| panic!("{made}")).into();
     let mut socket = Socket::subscribe(at.client.url(), getter(&clock, 1, json!([])));
     let times = [(); 3].map(|()| answer(&mut socket).as_u64().unwrap().swap_bytes());
     assert!(times.windows(2).all(|pair| pair[1] >= pair[0] + 900), "{times:?}");
     std::thread::sleep(Duration::from_millis(5));
-    let read = ReadObject { object: clock, method: 1, arguments: cbor(&json!([])), read: None, after: None };
+    let read = ReadObject {
+        object: clock,
+        method: 1,
+        arguments: cbor(&json!([])),
+        read: None,
+        after: None,
+    };
     let now = from_cbor(&at.client.call::<methods::ReadObject>(&read).unwrap().answer);
     assert!(now.as_u64().unwrap().swap_bytes() > times[2], "a read is not served from the cache");
 }
 
-/// Checks that a connection at `at` shows only equal answers of three getters, while a writer at `home` keeps raising them together.
+/// Checks that a connection at `at` shows only equal answers of three getters, while a writer at
+/// `home` keeps raising them together.
 ///
-/// Two of the getters are expensive, so their watches pause for different times and seldom run on the same state.
+/// Two of the getters are expensive, so their watches pause for different times and seldom run on
+/// the same state.
 pub fn check_watches_change_together(home: &Endpoint, at: &Endpoint) {
     let wallet = tempfile::tempdir().unwrap();
-    // The memory has the keys at 100, and at 200 the head of a number in CBOR, which the value follows.
-    let read = |key| format!("(drop (call $read (i32.const {key}) (i32.const 1) (i32.const 201) (i32.const 8)))");
-    let write = |key| format!("(call $write (i32.const {key}) (i32.const 1) (i32.const 201) (i32.const 8))");
+    // The memory has the keys at 100, and at 200 the head of a number in CBOR, which the value
+    // follows.
+    let read = |key| {
+        format!("(drop (call $read (i32.const {key}) (i32.const 1) (i32.const 201) (i32.const 8)))")
+    };
+    let write = |key| {
+        format!("(call $write (i32.const {key}) (i32.const 1) (i32.const 201) (i32.const 8))")
+    };
     let raise = "(i64.store (i32.const 201) (i64.add (i64.load (i32.const 201)) (i64.const 1)))";
     let show = |key, fuel: u64| {
         let spend = while_fuel(smt_ledger::objects::MAX_FUEL - fuel, "");
         format!("{} {spend} (call $answer (i32.const 200) (i32.const 9))", read(key))
     };
-    let both =
-        format!("{} {raise} {} {} (call $answer (i32.const 200) (i32.const 9))", read(100), write(100), write(101));
-    let methods = vec![(1, both), (2, show(100, 0)), (3, show(101, 3_000_000)), (4, show(100, 4_700_000))];
+    let both = format!(
+        "{} {raise} {} {} (call $answer (i32.const 200) (i32.const 9))",
+        read(100),
+        write(100),
+        write(101)
+    );
+    let methods =
+        vec![(1, both), (2, show(100, 0)), (3, show(101, 3_000_000)), (4, show(100, 4_700_000))];
     let path = wallet.path().join("pair.wasm");
     let more = data(100, b"ab") + &data(200, &[0x1b]);
     std::fs::write(&path, Source { methods, more, ..Source::new(&[]) }.module()).unwrap();
@@ -183,7 +211,11 @@ pub fn check_watches_change_together(home: &Endpoint, at: &Endpoint) {
         is_over.store(true, Ordering::Relaxed);
         let last = writer.join().unwrap();
         // There must be one more change, whatever the watcher has seen.
-        Caller { object: pair.clone(), ..Caller::new(home, Rng(6).key()) }.call(home, "1", &json!([]));
+        Caller { object: pair.clone(), ..Caller::new(home, Rng(6).key()) }.call(
+            home,
+            "1",
+            &json!([]),
+        );
         last + 1
     });
     while next_change(&mut socket) != (3, last) {}
@@ -211,7 +243,8 @@ fn subscriptions_sleep_until_something_changes_in_any_shard() {
     let (home, [alice, bob]) = (net.at(node(shards[0], 0)), net.pair(shards[0]));
     let mut caller = Caller::new(home, Rng(3).key());
     for (seq, at) in (0..).zip([home, net.at(node(shards[1], 0))]) {
-        let mut socket = Socket::subscribe(at.client.url(), getter(&caller.object, LIST, json!(["", 10])));
+        let mut socket =
+            Socket::subscribe(at.client.url(), getter(&caller.object, LIST, json!(["", 10])));
         socket.send(2, "smt_subscribe", json!({ "topic": "object", "address": caller.object }));
         socket.send(3, "smt_subscribe", json!({ "topic": "account", "address": alice.text() }));
         (0..5).for_each(|_| drop(socket.next()));
@@ -221,13 +254,16 @@ fn subscriptions_sleep_until_something_changes_in_any_shard() {
             if before > 0 && metric(at, LOOKS) == before { Ok(()) } else { Err("they poll") }
         });
         // An operation that fails changes no row of its object.
-        assert!(home.operate(&Caller::new(home, Rng(4 + seq).key()).sign("put", &json!([]))).is_err());
+        assert!(
+            home.operate(&Caller::new(home, Rng(4 + seq).key()).sign("put", &json!([]))).is_err()
+        );
         assert!(notification(&mut socket)["event"]["error"].is_object());
 
         let (_, ordinal) = caller.call(home, "put", &json!(["key", seq.to_string()]));
         home.pay(&net.sign(&alice, seq, &bob, 1), WaitFor::Final);
         let news = [(); 3].map(|()| notification(&mut socket));
-        let events: BTreeMap<_, _> = news.iter().map(|one| (one["topic"].as_str().unwrap(), &one["event"])).collect();
+        let events: BTreeMap<_, _> =
+            news.iter().map(|one| (one["topic"].as_str().unwrap(), &one["event"])).collect();
         assert_eq!(events["answer"]["answer"], json!(cbor(&json!([["key", seq.to_string()]]))));
         assert_eq!(events["object"]["ordinal"], ordinal.to_string());
         assert_eq!(events["account"]["next_seq"], (seq + 1).to_string());

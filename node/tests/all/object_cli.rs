@@ -36,20 +36,25 @@ impl User {
 
     fn publish(&self, name: &str) -> [String; 2] {
         let made = self.json(&self.1, &["publish", module(name).to_str().unwrap()]);
-        ["object", "program"].map(|field| made[field].as_str().unwrap_or_else(|| panic!("{made}")).to_owned())
+        ["object", "program"]
+            .map(|field| made[field].as_str().unwrap_or_else(|| panic!("{made}")).to_owned())
     }
 }
 
 /// An endpoint that replaces texts in the node's replies by others of the same length.
 fn liar(url: &str, lies: &[(&str, &str)]) -> String {
-    let (listener, node) = (TcpListener::bind("127.0.0.1:0").unwrap(), url.trim_start_matches("http://").to_owned());
-    let lies: Vec<[Vec<u8>; 2]> = lies.iter().map(|(honest, lie)| [(*honest).into(), (*lie).into()]).collect();
+    let (listener, node) =
+        (TcpListener::bind("127.0.0.1:0").unwrap(), url.trim_start_matches("http://").to_owned());
+    let lies: Vec<[Vec<u8>; 2]> =
+        lies.iter().map(|(honest, lie)| [(*honest).into(), (*lie).into()]).collect();
     let pass = |mut from: TcpStream, mut to: TcpStream, lies: Vec<[Vec<u8>; 2]>| {
         std::thread::spawn(move || {
             let mut buffer = vec![0; 1 << 20];
             while let Ok(length @ 1..) = from.read(&mut buffer) {
                 for [honest, lie] in &lies {
-                    if let Some(at) = buffer[..length].windows(honest.len()).position(|part| part == honest) {
+                    if let Some(at) =
+                        buffer[..length].windows(honest.len()).position(|part| part == honest)
+                    {
                         buffer[at..at + honest.len()].copy_from_slice(lie);
                     }
                 }
@@ -74,26 +79,44 @@ fn an_endpoint_cannot_choose_what_is_signed() {
     let local = Local::start(1, 3, 200);
     let user = User::of(&local);
     assert_eq!(user.json(&user.1, &["show"])["kind"], "no_key");
-    assert!(!user.0.path().join(".local/share/smt/wallet/objects.key").exists(), "a read creates no key");
-    assert!(user.object(&["call", "table", "put", "colour", "red"]).contains("Signing put with your key for objects"));
+    assert!(
+        !user.0.path().join(".local/share/smt/wallet/objects.key").exists(),
+        "a read creates no key"
+    );
+    assert!(
+        user.object(&["call", "table", "put", "colour", "red"])
+            .contains("Signing put with your key for objects")
+    );
     let getter = r#"4,\"name\":\"get\",\"kind\":\"getter\",\"text\":\"The"#;
     let remover = r#"2,\"name\":\"get\",\"kind\":\"mutator\",\"text\":\"Th"#;
     assert_eq!(
-        user.run(&liar(&user.1, &[(getter, remover)]), &["object", "call", "table", "get", "colour"]),
+        user.run(
+            &liar(&user.1, &[(getter, remover)]),
+            &["object", "call", "table", "get", "colour"]
+        ),
         ["red\n", ""]
     );
 
     let ([room, program], [sampler, other]) = (user.publish("chat"), user.publish("sampler"));
-    let renaming = liar(&user.1, &[(r#"\"post\""#, r#"\"lost\""#), (r#"\"set_name\""#, r#"\"post\"    "#)]);
-    assert!(user.run(&renaming, &["object", "call", &room])[0].contains("changes lost("), "the lie is told");
+    let renaming =
+        liar(&user.1, &[(r#"\"post\""#, r#"\"lost\""#), (r#"\"set_name\""#, r#"\"post\"    "#)]);
+    assert!(
+        user.run(&renaming, &["object", "call", &room])[0].contains("changes lost("),
+        "the lie is told"
+    );
     assert_eq!(user.run(&renaming, &["object", "call", &room, "post", "hello"])[0], "0\n");
     let [program, other] = [program, other].map(|hash| format!(r#""program":"{hash}"#));
-    let unproven =
-        user.json(&liar(&user.1, &[(&program, &other)]), &["call", &room, "post", "hello", "--timeout", "1"]);
+    let unproven = user.json(
+        &liar(&user.1, &[(&program, &other)]),
+        &["call", &room, "post", "hello", "--timeout", "1"],
+    );
     assert_eq!(unproven["kind"], "not_shown", "{unproven}");
     let number = local.net.endpoints[0].info().unwrap().network;
     let renumbering = liar(&user.1, &[(&format!(":{number}"), &format!(":{}", number ^ 1))]);
-    assert_eq!(user.json(&renumbering, &["call", "table", "remove", "colour"])["kind"], "wrong_network");
+    assert_eq!(
+        user.json(&renumbering, &["call", "table", "remove", "colour"])["kind"],
+        "wrong_network"
+    );
 
     // A program's word is never taken for the node's.
     let words = ["seq_used", "timeout", "outcome_unknown"];
@@ -102,7 +125,8 @@ fn an_endpoint_cannot_choose_what_is_signed() {
         assert!(refused["kind"] == word && refused["retryable"] == false, "{refused}");
     }
     let query = OperationsQuery { object: sampler.into(), from: None, before: None, limit: None };
-    let operations = local.net.endpoints[0].client.call::<methods::GetOperations>(&query).unwrap().operations;
+    let operations =
+        local.net.endpoints[0].client.call::<methods::GetOperations>(&query).unwrap().operations;
     assert_eq!(operations.len(), 1 + words.len(), "`init` has run, and then each call once");
 }
 
@@ -121,15 +145,19 @@ fn foreign_texts_are_escaped_and_secrets_are_not_repeated() {
         &["logs", &sampler, "--once"],
     ] {
         let printed = user.object(words);
-        let is_escaped = !printed.contains(['\x1b', '\r', '\u{9b}', '\u{202e}']) && !printed.contains("\npaid");
+        let is_escaped =
+            !printed.contains(['\x1b', '\r', '\u{9b}', '\u{202e}']) && !printed.contains("\npaid");
         assert!(is_escaped && printed.contains(r"\npaid"), "{words:?}: {printed:?}");
     }
     assert_eq!(user.json(&user.1, &["call", &sampler, "refuse", hostile])["kind"], hostile);
     assert_eq!(user.object(&["call", "table", "get", "nothing"]), "null\n");
 
-    for secret in
-        ["c0ffee1f".repeat(8), "c0ffee2f".repeat(8), format!("0x{}", "c0ffee1f".repeat(8)), "c0ffee ".repeat(12)]
-    {
+    for secret in [
+        "c0ffee1f".repeat(8),
+        "c0ffee2f".repeat(8),
+        format!("0x{}", "c0ffee1f".repeat(8)),
+        "c0ffee ".repeat(12),
+    ] {
         for line in [
             "object show ?",
             "object show table ?",
@@ -141,7 +169,8 @@ fn foreign_texts_are_escaped_and_secrets_are_not_repeated() {
             "wallet balance ?",
             "light fetch --object ? --key a --out proof",
         ] {
-            let words: Vec<&str> = line.split(' ').map(|word| if word == "?" { &secret } else { word }).collect();
+            let words: Vec<&str> =
+                line.split(' ').map(|word| if word == "?" { &secret } else { word }).collect();
             let printed = user.run(&user.1, &words).concat();
             assert!(printed.contains("error") && !printed.contains("c0ffee"), "{line}: {printed}");
         }
@@ -161,12 +190,18 @@ fn commands_name_what_they_would_delete_or_replace() {
         &["remove", &room],
     ] {
         let printed = user.object(words);
-        assert!(printed.contains("- names: 1 entry is deleted") && printed.contains("--yes"), "{printed}");
+        assert!(
+            printed.contains("- names: 1 entry is deleted") && printed.contains("--yes"),
+            "{printed}"
+        );
         assert!(!printed.contains("Signing"), "{printed}");
     }
 
     (0..2).for_each(|_| assert_eq!(user.json(&user.1, &["client", &room])["library"], "copy"));
     let refused = user.object(&["client", &other]);
     assert!(refused.contains(&room) && refused.contains("--yes"), "{refused}");
-    assert_eq!(user.json(&user.1, &["client", &other, "--yes", "--library", "package"])["library"], "package");
+    assert_eq!(
+        user.json(&user.1, &["client", &other, "--yes", "--library", "package"])["library"],
+        "package"
+    );
 }

@@ -18,7 +18,11 @@ struct User {
 impl User {
     fn new(person: &Person, url: &str) -> User {
         let dir = tempfile::tempdir().unwrap();
-        smt_base::durable::create(&dir.path().join("key"), hex::encode(person.key.seed()).as_bytes()).unwrap();
+        smt_base::durable::create(
+            &dir.path().join("key"),
+            hex::encode(person.key.seed()).as_bytes(),
+        )
+        .unwrap();
         User { dir, url: url.to_owned(), address: person.text().0 }
     }
 
@@ -50,7 +54,10 @@ impl User {
     }
 
     fn publish(&self, name: &str, flags: &str) -> String {
-        self.get(format!("object publish {} KEY {flags}", module(name).display()).trim_end(), "object")
+        self.get(
+            format!("object publish {} KEY {flags}", module(name).display()).trim_end(),
+            "object",
+        )
     }
 
     /// Verifies a saved receipt without a node.
@@ -76,28 +83,55 @@ fn a_payer_learns_the_answer_or_the_refusal_and_can_prove_it() {
     let (user, start) = (User::new(person, at.client.url()), balance(at, person));
     let shop = user.publish("sampler", "");
 
-    user.sees(&format!("wallet send KEY --to {shop} --amount 5"), 0, &["paid 5", "accepted by the object"]);
+    user.sees(
+        &format!("wallet send KEY --to {shop} --amount 5"),
+        0,
+        &["paid 5", "accepted by the object"],
+    );
     let buy = format!("object call {shop} buy 7 KEY");
     let bought = user.json(&format!("{buy} --pay 700 --idempotency-key order"), 0);
     assert_eq!((&bought["answer"], &bought["paid"]), (&json!("8"), &json!(true)));
-    user.sees(&format!("{buy} --pay 700 --idempotency-key order"), 0, &["8\n", "nothing more was paid"]);
+    user.sees(
+        &format!("{buy} --pay 700 --idempotency-key order"),
+        0,
+        &["8\n", "nothing more was paid"],
+    );
     let refused = user.json(&format!("{buy} --pay 6"), 1);
     assert_eq!((&refused["kind"], &refused["paid"]), (&json!("wrong_price"), &json!(false)));
     user.sees(&format!("object call {shop} add 1 KEY --pay 6"), 2, &["takes no money"]);
     user.sees(&format!("{buy} --idempotency-key other"), 2, &["--pay"]);
 
     let nowhere = Address::of_object([7; 32]).to_bech32(smt_types::address::Hrp::Dev);
-    user.sees(&format!("wallet send KEY --to {nowhere} --amount 9"), 1, &["comes back", "(unknown_object)"]);
+    user.sees(
+        &format!("wallet send KEY --to {nowhere} --amount 9"),
+        1,
+        &["comes back", "(unknown_object)"],
+    );
     user.sees(&format!("wallet faucet {nowhere}"), 1, &["(unknown_object)"]);
     let early = user.json(&format!("wallet send KEY --to {nowhere} --amount 9 --wait final"), 0);
     assert_eq!(early["paid"], Value::Null, "the object has not answered");
-    user.sees(&format!("wallet receipt {}", early["id"].as_str().unwrap()), 0, &["sent 9", "may have refused"]);
+    user.sees(
+        &format!("wallet receipt {}", early["id"].as_str().unwrap()),
+        0,
+        &["sent 9", "may have refused"],
+    );
     at.expect_account(person, start - 705, 5);
     user.sees(&format!("wallet open {}", user.address), 0, &["no open payments"]);
-    user.sees(&format!("wallet history {}", user.address), 0, &["calls buy(7)", "returned: ", "(wrong_price)"]);
-    user.sees(&format!("object logs {shop} --once"), 0, &["buy(\"7\") with 700 -> \"8\"", "returned 6 to"]);
+    user.sees(
+        &format!("wallet history {}", user.address),
+        0,
+        &["calls buy(7)", "returned: ", "(wrong_price)"],
+    );
+    user.sees(
+        &format!("object logs {shop} --once"),
+        0,
+        &["buy(\"7\") with 700 -> \"8\"", "returned 6 to"],
+    );
 
-    user.output(&format!("wallet receipt {} --outcome --out reply", refused["id"].as_str().unwrap()), 0);
+    user.output(
+        &format!("wallet receipt {} --outcome --out reply", refused["id"].as_str().unwrap()),
+        0,
+    );
     user.verifies("reply", 0, &["refused", "returns 6", "(wrong_price)"]);
     let mut forged = std::fs::read(user.dir.path().join("reply")).unwrap();
     *forged.last_mut().unwrap() ^= 1;
@@ -105,7 +139,8 @@ fn a_payer_learns_the_answer_or_the_refusal_and_can_prove_it() {
     user.verifies("forged", 1, &["receipt_refused"]);
 
     let id = user.get(&format!("object call {shop} add 3 KEY"), "id");
-    // The operation has a receipt once a certified cut has it, and that is so when a later payment has its reply.
+    // The operation has a receipt once a certified cut has it, and that is so when a later payment
+    // has its reply.
     user.output(&format!("{buy} --pay 700"), 0);
     user.output(&format!("wallet receipt {id} --at {shop} --out operation"), 0);
     user.verifies("operation", 0, &["answered 3", &format!("event added of {shop}: 3")]);
@@ -122,16 +157,22 @@ fn an_endpoint_cannot_decide_an_outcome() {
     let (accepted, refused) = (user.json(&buy(100), 0), user.json(&buy(1), 1));
 
     // Each lie comes once, and is followed by the truth.
-    let lies = [&refused["reply_receipt"], &accepted["receipt"], &json!("68697374")].map(Value::clone);
+    let lies =
+        [&refused["reply_receipt"], &accepted["receipt"], &json!("68697374")].map(Value::clone);
     let lies = Mutex::new(lies.into_iter());
     proxy.lie("smt_getOutcome", move |_, pass_on| match lies.lock().unwrap().next() {
-        Some(receipt) => json!({ "result": { "receipt": receipt, "refusal": { "kind": "lie", "text": "" } } }),
+        Some(receipt) => {
+            json!({ "result": { "receipt": receipt, "refusal": { "kind": "lie", "text": "" } } })
+        }
         None => pass_on(),
     });
     assert_eq!(user.json(&buy(100), 0)["answer"], "2");
 
     let receipt = accepted["reply_receipt"].clone();
-    proxy.lie("smt_getOutcome", move |_, _| json!({ "result": { "receipt": receipt, "answer": "02" } }));
+    proxy.lie(
+        "smt_getOutcome",
+        move |_, _| json!({ "result": { "receipt": receipt, "answer": "02" } }),
+    );
     let unknown = user.json(&format!("{} --timeout 2", buy(2)), 3);
     assert_ne!(unknown["paid"], true, "{unknown}");
     assert_eq!(user.json(&format!("{} --timeout 1", buy(2)), 3)["id"], unknown["id"]);
@@ -145,7 +186,8 @@ fn an_endpoint_cannot_decide_an_outcome() {
 fn a_failed_reply_is_shown_and_anybody_can_run_it_again() {
     let local = Local::start(1, 3, 200);
     let people = local.net.pair(ShardAddress::ROOT);
-    let [owner, stranger] = people.each_ref().map(|person| User::new(person, local.net.endpoints[0].client.url()));
+    let [owner, stranger] =
+        people.each_ref().map(|person| User::new(person, local.net.endpoints[0].client.url()));
     let [one, two] = [(); 2].map(|()| owner.publish("trader", ""));
     let (show, retry) = (format!("object show {one}"), format!("object retry {one} KEY"));
     stranger.sees(&retry, 0, &["no reply of this object has failed"]);
@@ -154,12 +196,18 @@ fn a_failed_reply_is_shown_and_anybody_can_run_it_again() {
     owner.output(&format!("object call {one} take 0 KEY --pay 100"), 0);
     owner.output(&format!("object call {one} offer {two} 6 1 1 KEY"), 0);
     let failed = eventually("a failed reply", LONG, || {
-        owner.json(&show, 0)["object"]["failed_replies"][0]["number"].as_str().map(str::to_owned).ok_or("none")
+        owner.json(&show, 0)["object"]["failed_replies"][0]["number"]
+            .as_str()
+            .map(str::to_owned)
+            .ok_or("none")
     });
     stranger.sees(
         &show,
         0,
-        &["pending  1 message waits", &format!("`offered` for message {failed} to {two}: on_request")],
+        &[
+            "pending  1 message waits",
+            &format!("`offered` for message {failed} to {two}: on_request"),
+        ],
     );
     stranger.sees(&retry, 1, &["has not run", "(on_request)"]);
     owner.output(&format!("object call {one} take 0 KEY --pay 1"), 0);
@@ -169,7 +217,11 @@ fn a_failed_reply_is_shown_and_anybody_can_run_it_again() {
     assert_eq!((&shown["pending"], &shown["balance"]), (&json!(0), &json!("101")));
 
     owner.output(&format!("object call {two} relay {} [[\"{one}\",0]] 0 KEY", owner.address), 0);
-    let lines = ["reply with 6: offered(", "retry of a reply", "call within an operation of another object: relay"];
+    let lines = [
+        "reply with 6: offered(",
+        "retry of a reply",
+        "call within an operation of another object: relay",
+    ];
     owner.sees(&format!("object logs {one} --once"), 0, &lines);
 }
 
@@ -183,15 +235,20 @@ fn across_shards_objects_are_placed_paid_and_handed_over() {
     let shop = ann.publish("sampler", &format!("--near {}", near.text().0));
     assert_eq!(raw(&shop).family(), near.address.family());
     let program = ann.json(&format!("object show {shop}"), 0)["object"]["program"].take();
-    let sibling = bob.get(&format!("object create {} KEY --near {shop}", program.as_str().unwrap()), "object");
+    let sibling = bob
+        .get(&format!("object create {} KEY --near {shop}", program.as_str().unwrap()), "object");
     assert_eq!(raw(&sibling).family(), raw(&shop).family());
 
     ann.sees(&format!("object call {shop} buy 2 KEY --pay 1"), 1, &["comes back", "(wrong_price)"]);
     assert_eq!(ann.get(&format!("object call {shop} buy 2 KEY --pay 200"), "answer"), "3");
     ann.output(&format!("object call {shop} pay_out {} 30 KEY", ann.address), 0);
-    let mut incoming = Connection::new([at.client.url()]).unwrap().incoming(ann.address.parse().unwrap(), None);
+    let mut incoming =
+        Connection::new([at.client.url()]).unwrap().incoming(ann.address.parse().unwrap(), None);
     let prize = incoming.next_within(LONG).unwrap().unwrap();
-    assert_eq!((prize.payer.to_string(), prize.amount, prize.memo_text()), (shop.clone(), 30, Some("prize")));
+    assert_eq!(
+        (prize.payer.to_string(), prize.amount, prize.memo_text()),
+        (shop.clone(), 30, Some("prize"))
+    );
     ann.output(&format!("wallet receipt {} --at {} --out prize", prize.id, ann.address), 0);
     ann.verifies("prize", 0, &[&format!("{shop} paid 30 to {}", ann.address), "has arrived"]);
     at.expect_account(&first, start - 170, 2);

@@ -1,4 +1,5 @@
-//! `smt-node object build` and `object dev` with real builds. The programs do without the SDK, so that each compiles in a fraction of a second.
+//! `smt-node object build` and `object dev` with real builds. The programs do without the SDK, so
+//! that each compiles in a fraction of a second.
 
 use crate::support::net::{LONG, PROGRAM};
 use std::fs::{self, File};
@@ -29,7 +30,10 @@ fn write(folder: &Path, name: &str, text: &str) {
     let path = folder.join(name);
     fs::create_dir_all(path.parent().unwrap()).unwrap();
     fs::write(&path, text).unwrap();
-    File::open(path).unwrap().set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(1_000_000_000)).unwrap();
+    File::open(path)
+        .unwrap()
+        .set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(1_000_000_000))
+        .unwrap();
 }
 
 fn source(name: &str, answer: &str) -> String {
@@ -50,7 +54,10 @@ fn checkout(folder: &Path, name: &str) -> PathBuf {
 fn object(top: &Path) -> Command {
     smt_fixtures::prepare_compiler();
     let mut command = Command::new(PROGRAM);
-    command.arg("object").env("CARGO_TARGET_DIR", top.join("target")).env("SMT_WALLET_DIR", top.join("wallet"));
+    command
+        .arg("object")
+        .env("CARGO_TARGET_DIR", top.join("target"))
+        .env("SMT_WALLET_DIR", top.join("wallet"));
     command.env_remove("RUSTFLAGS").stdin(Stdio::null());
     command
 }
@@ -67,7 +74,10 @@ fn a_module_is_made_of_the_sources_in_its_folder_whatever_their_times() {
     let top = top.path();
     let is_named = |program: &Path, name: &str| {
         let printed = build(top, program);
-        assert!(printed.starts_with(&format!("{name} has ")) && printed.lines().count() == 1, "{name}: {printed}");
+        assert!(
+            printed.starts_with(&format!("{name} has ")) && printed.lines().count() == 1,
+            "{name}: {printed}"
+        );
     };
     let (one, two) = (checkout(&top.join("one"), "One"), checkout(&top.join("the other"), "Two"));
     is_named(&one, "One");
@@ -98,7 +108,8 @@ fn a_module_is_made_of_the_sources_in_its_folder_whatever_their_times() {
         is_named(&one, name);
     }
 
-    // A dependency reads through a link that is redirected. Then its build script reads a file of another package.
+    // A dependency reads through a link that is redirected. Then its build script reads a file of
+    // another package.
     write(&two, "../rules/src/lib.rs", r#"pub const OTHER: &str = include_str!("link");"#);
     for name in ["Seven", "Eight"] {
         write(&two, &format!("../rules/{name}"), name);
@@ -120,7 +131,15 @@ fn the_client_of_another_folder_with_the_same_name_is_not_replaced() {
     let top = tempfile::tempdir().unwrap();
     let top = top.path();
     let client = |program: &Path| {
-        object(top).arg("client").arg(program).arg("--out").arg(top.join("out")).output().unwrap().status.success()
+        object(top)
+            .arg("client")
+            .arg(program)
+            .arg("--out")
+            .arg(top.join("out"))
+            .output()
+            .unwrap()
+            .status
+            .success()
     };
     let (one, two) = (checkout(&top.join("one"), "App"), checkout(&top.join("two"), "App"));
     let other = source("rules::NAME", "method").replace(r#""text":"""#, r#""text":"Other""#);
@@ -143,8 +162,12 @@ fn a_build_takes_the_flags_of_the_project_and_accepts_floats() {
     let printed = build(top, &program);
     assert!(printed.starts_with("Set has ") && !printed.contains("floating-point"), "{printed}");
 
-    let output = object(top).env("RUSTFLAGS", "--no-such-flag").arg("build").arg(&program).output().unwrap();
-    assert!(output.status.success() && String::from_utf8_lossy(&output.stderr).contains("RUSTFLAGS are ignored"));
+    let output =
+        object(top).env("RUSTFLAGS", "--no-such-flag").arg("build").arg(&program).output().unwrap();
+    assert!(
+        output.status.success()
+            && String::from_utf8_lossy(&output.stderr).contains("RUSTFLAGS are ignored")
+    );
 }
 
 #[test]
@@ -159,7 +182,8 @@ fn object_dev_buys_storage_and_gas_without_asking() {
     assert!(log.contains("about 20000 by members"), "{log}");
 }
 
-/// Runs `object dev` through an error and an upgrade, on a network with these flags. Returns what it has printed.
+/// Runs `object dev` through an error and an upgrade, on a network with these flags. Returns what
+/// it has printed.
 fn develop(flags: &[&str]) -> String {
     let top = tempfile::tempdir().unwrap();
     let (top, program) = (top.path(), checkout(top.path(), "One"));
@@ -173,14 +197,18 @@ fn develop(flags: &[&str]) -> String {
     let read = |name: &str| fs::read_to_string(top.join(name)).unwrap();
 
     let mut network = Command::new(PROGRAM);
-    network.args(["dev", "--shards", "1", "--rpc-port", "0", "--json", "--child"]).args(flags).stdin(Stdio::piped());
+    network
+        .args(["dev", "--shards", "1", "--rpc-port", "0", "--json", "--child"])
+        .args(flags)
+        .stdin(Stdio::piped());
     let mut network = network.stdout(File::create(top.join("ready")).unwrap()).spawn().unwrap();
     until("a network", &mut || read("ready").ends_with('\n'));
     let url = read("ready").split('"').find(|text| text.starts_with("http://")).unwrap().to_owned();
 
     let mut dev = object(top);
     dev.arg("dev").arg(&program).args(["--port", "0", "--rpc", &url]);
-    let dev = smt_harness::process::Process::spawn("object dev", dev, Some(&top.join("log"))).unwrap();
+    let dev =
+        smt_harness::process::Process::spawn("object dev", dev, Some(&top.join("log"))).unwrap();
     until("a page", &mut || read("log").contains("Ctrl-C"));
     write(top, "rules/src/lib.rs", "mod missing; pub use missing::NAME;");
     until("an error", &mut || read("log").contains("does not compile"));

@@ -1,7 +1,8 @@
 //! Runs the commands of the guides in `docs/build`, one page after another in one shell.
 //!
-//! In blocks of `sh`, a line that begins with `$ ` is a command, and those below it are its output, where `…` stands for anything. A block of `rust` or
-//! `ts` whose first line is a comment with a path is written to that file. Blocks below an HTML comment are tested elsewhere.
+//! In blocks of `sh`, a line that begins with `$ ` is a command, and those below it are its output,
+//! where `…` stands for anything. A block of `rust` or `ts` whose first line is a comment with a
+//! path is written to that file. Blocks below an HTML comment are tested elsewhere.
 
 use crate::support::net::{Local, PROGRAM};
 use smt_genesis::shape::Shape;
@@ -41,13 +42,17 @@ fn read() -> Guide {
             is_elsewhere = false;
         } else if let Some(file) = file {
             let text = block[1..].join("\n");
-            writeln!(guide.script, "mkdir -p $(dirname {file}); cat >{file} <<'END OF FILE'\n{text}\nEND OF FILE")
-                .unwrap();
+            writeln!(
+                guide.script,
+                "mkdir -p $(dirname {file}); cat >{file} <<'END OF FILE'\n{text}\nEND OF FILE"
+            )
+            .unwrap();
         } else if kind == "sh" {
             for line in block {
                 if let Some(command) = line.strip_prefix("$ ") {
                     // Saved sources have another time than those before.
-                    writeln!(guide.script, "echo; echo '@@'; {{ {command}; }} 2>&1 </dev/null").unwrap();
+                    writeln!(guide.script, "echo; echo '@@'; {{ {command}; }} 2>&1 </dev/null")
+                        .unwrap();
                     guide.expected.push((command.to_owned(), String::new()));
                 } else {
                     let (_, output) = guide.expected.last_mut().unwrap();
@@ -80,12 +85,14 @@ fn everything_printed_in_the_guide_to_objects_works() {
     let mut guide = read();
     // This network has other keys than that of `smt-node dev`.
     let printed = Shape::new(3, 3, 1, 1_000).accounts().remove(0).key;
-    let [printed, funded] = [&printed, &local.net.person(ShardAddress::ROOT, 0).key].map(|key| hex::encode(key.seed()));
+    let [printed, funded] =
+        [&printed, &local.net.person(ShardAddress::ROOT, 0).key].map(|key| hex::encode(key.seed()));
     guide.script = guide.script.replace(&printed, &funded);
     assert!(guide.expected.len() > 15);
     let folder = tempfile::tempdir().unwrap();
     let program = Path::new(PROGRAM);
-    let path = format!("{}:{}", program.parent().unwrap().display(), std::env::var("PATH").unwrap());
+    let path =
+        format!("{}:{}", program.parent().unwrap().display(), std::env::var("PATH").unwrap());
     let mut bash = Command::new("bash");
     bash.current_dir(&folder)
         .args(["-c", &guide.script])

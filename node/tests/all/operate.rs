@@ -1,4 +1,5 @@
-//! The operator's tools on a network of processes: `/metrics`, `/readyz` and the commands beside `smt-node run`.
+//! The operator's tools on a network of processes: `/metrics`, `/readyz` and the commands beside
+//! `smt-node run`.
 
 use crate::support::join::{BALANCE, HERE, Home, Network, Running, SEED, meshed, pay};
 use crate::support::net::{LONG, Process, eventually, is_final, run, smt, text, turn};
@@ -49,13 +50,19 @@ fn a_running_replica_shows_how_it_does_and_takes_orders_with_its_token_alone() {
     ] {
         assert_eq!(values.get(name), Some(&value), "{name} in {values:#?}");
     }
-    for name in
-        ["smt_epoch", "smt_store_commits_total{durability=\"synced\"}", "smt_disk_free_bytes", "smt_uptime_seconds"]
-    {
+    for name in [
+        "smt_epoch",
+        "smt_store_commits_total{durability=\"synced\"}",
+        "smt_disk_free_bytes",
+        "smt_uptime_seconds",
+    ] {
         assert!(values[name] > 0.0, "{name} in {values:#?}");
     }
     for thread in ["core", "programs", "index", "rpc"] {
-        assert!(values.contains_key(&format!("smt_thread_cpu_seconds_total{{thread=\"{thread}\"}}")), "{values:#?}");
+        assert!(
+            values.contains_key(&format!("smt_thread_cpu_seconds_total{{thread=\"{thread}\"}}")),
+            "{values:#?}"
+        );
     }
     let peers = values.iter().filter(|(name, _)| name.starts_with("smt_peer_connected"));
     assert_eq!(peers.map(|(_, value)| *value).collect::<Vec<_>>(), [1.0, 1.0]);
@@ -63,30 +70,53 @@ fn a_running_replica_shows_how_it_does_and_takes_orders_with_its_token_alone() {
     // The commands, by state directory and by address.
     let status = run(&["status", "--state", &state]);
     assert!(status.status.success(), "{}", text(&status));
-    for word in ["ready", "2 of 2 connected; the shard needs 2 of its 3", "1 received, 0 of them refused", "genesis"] {
+    for word in [
+        "ready",
+        "2 of 2 connected; the shard needs 2 of its 3",
+        "1 received, 0 of them refused",
+        "genesis",
+    ] {
         assert!(text(&status).contains(word), "{word:?} is not in {}", text(&status));
     }
     let status = run(&["status", "--rpc", &rpc, "--json"]);
     let status: Value = serde_json::from_slice(&status.stdout).unwrap();
-    assert_eq!((&status["info"]["readiness"], &status["peers_connected"]), (&json!("ready"), &json!(2)));
+    assert_eq!(
+        (&status["info"]["readiness"], &status["peers_connected"]),
+        (&json!("ready"), &json!(2))
+    );
     let peers = run(&["peers", "--state", &state]);
-    assert_eq!(text(&peers).lines().filter(|line| line.contains(" yes ")).count(), 2, "{}", text(&peers));
+    assert_eq!(
+        text(&peers).lines().filter(|line| line.contains(" yes ")).count(),
+        2,
+        "{}",
+        text(&peers)
+    );
 
     // Orders: by the token, which is in a file that only the owner reads.
-    let logged = |network: &Network, word: &str| network.running[&nodes[0]].process.errors().contains(word);
+    let logged =
+        |network: &Network, word: &str| network.running[&nodes[0]].process.errors().contains(word);
     assert!(!logged(&network, "cut decided"));
     let set = run(&["log-level", "smt_node=debug", "--state", &state]);
     assert!(set.status.success() && text(&set).contains("it was smt_node=info,warn"), "{}", text(&set));
-    eventually("the log says more", LONG, || if logged(&network, "cut decided") { Ok(()) } else { Err("silence") });
+    eventually("the log says more", LONG, || {
+        if logged(&network, "cut decided") { Ok(()) } else { Err("silence") }
+    });
     let lines = network.running[&nodes[0]].process.errors();
     let line = lines.lines().find(|line| line.contains("cut decided")).unwrap();
-    assert!(serde_json::from_str::<Value>(line).is_ok(), "a log that is no terminal gets JSON: {line}");
+    assert!(
+        serde_json::from_str::<Value>(line).is_ok(),
+        "a log that is no terminal gets JSON: {line}"
+    );
     assert!(!run(&["log-level", "a=b=c", "--state", &state]).status.success());
     let file = fs::read_to_string(home.state(nodes[0]).join("admin.toml")).unwrap();
     let other = file.replace("token = \"", "token = \"0");
     fs::write(home.path("admin.toml"), other).unwrap();
     let refused = run(&["log-level", "warn", "--state", home.dir.path().to_str().unwrap()]);
-    assert!(!refused.status.success() && text(&refused).contains("unauthorized"), "{}", text(&refused));
+    assert!(
+        !refused.status.success() && text(&refused).contains("unauthorized"),
+        "{}",
+        text(&refused)
+    );
 
     // Alone it is no more ready, and says why; nobody answers when it is gone.
     for node in &nodes[1..] {
@@ -120,7 +150,11 @@ fn a_follower_with_a_fast_clock_is_not_behind_for_long() {
     let follower = Running::start(command);
     eventually("the follower judges cuts by its peers' clocks", LONG, || {
         let (_, said) = get(&follower.rpc, "/readyz").unwrap();
-        if said.contains("ahead of its peers") && !said.contains("reads are refused") { Ok(()) } else { Err(said) }
+        if said.contains("ahead of its peers") && !said.contains("reads are refused") {
+            Ok(())
+        } else {
+            Err(said)
+        }
     });
 }
 
@@ -163,7 +197,8 @@ fn a_full_disk_is_waited_out() {
     // This one asks the replica of its own number first.
     pay(&net, nodes[5], &alice, 2, &bob);
 
-    // Soon its state is too old. It keeps serving what stays true, and other shards; their replicas ask another one in its place.
+    // Soon its state is too old. It keeps serving what stays true, and other shards; their replicas
+    // ask another one in its place.
     let kind = |error: ClientError| error.kind();
     eventually("the replica is behind", LONG, || match full.account(&alice).map_err(kind) {
         Err(Some(ErrorKind::Behind)) => Ok(()),
@@ -172,7 +207,10 @@ fn a_full_disk_is_waited_out() {
     let first = net.sign(&alice, 0, &bob, 5);
     assert_eq!(net.verify(&full.receipt(first.payment.id()).unwrap()).unwrap().payment(), &first);
     full.snapshot(nodes[2].shard, Some(1)).unwrap();
-    assert_eq!(full.snapshot(nodes[2].shard, Some(1 << 40)).map_err(kind).unwrap_err(), Some(ErrorKind::Behind));
+    assert_eq!(
+        full.snapshot(nodes[2].shard, Some(1 << 40)).map_err(kind).unwrap_err(),
+        Some(ErrorKind::Behind)
+    );
     full.expect_account(net.person(nodes[5].shard, 0), BALANCE, 0);
     assert!(is_final(full.transaction(signed.payment.id()).unwrap().stage));
     assert_eq!(net.at(nodes[5]).account(&alice).unwrap().next_seq.0, 3);
@@ -216,7 +254,14 @@ fn a_store_is_checked_while_no_node_runs_on_it() {
     let state = home.state(nodes[0]);
     let genesis = home.path("net/genesis.bin");
     let check_of = |state: &Path, genesis: &Path| {
-        run(&["db", "check", "--state", state.to_str().unwrap(), "--genesis", genesis.to_str().unwrap()])
+        run(&[
+            "db",
+            "check",
+            "--state",
+            state.to_str().unwrap(),
+            "--genesis",
+            genesis.to_str().unwrap(),
+        ])
     };
     let check = |state: &Path| check_of(state, &genesis);
     let busy = check(&state);
@@ -227,17 +272,23 @@ fn a_store_is_checked_while_no_node_runs_on_it() {
     let before = contents(&state);
     let sound = check(&state);
     assert!(sound.status.success(), "{}", text(&sound));
-    for word in ["ok   store", "ok   log", "ok   tables", "ok   state", "to genesis; a quorum has signed"] {
+    for word in
+        ["ok   store", "ok   log", "ok   tables", "ok   state", "to genesis; a quorum has signed"]
+    {
         assert!(text(&sound).contains(word), "{word:?} is not in {}", text(&sound));
     }
     assert!(contents(&state) == before, "nothing is changed by a look");
 
     // A byte of a table, a store of another network, no store.
-    let table = before.keys().find(|path| path.extension().is_some_and(|ext| ext == "sst")).cloned();
+    let table =
+        before.keys().find(|path| path.extension().is_some_and(|ext| ext == "sst")).cloned();
     let table = table.unwrap_or_else(|| {
         // Everything was in the log still: a start moves it into tables.
         drop(Process::spawn(home.run(nodes[0], &[])).ready());
-        contents(&state).into_keys().find(|path| path.extension().is_some_and(|ext| ext == "sst")).unwrap()
+        contents(&state)
+            .into_keys()
+            .find(|path| path.extension().is_some_and(|ext| ext == "sst"))
+            .unwrap()
     });
     let mut bytes = fs::read(&table).unwrap();
     bytes[100] ^= 1;
@@ -245,10 +296,18 @@ fn a_store_is_checked_while_no_node_runs_on_it() {
     let broken = check(&state);
     assert_eq!(broken.status.code(), Some(1), "{}", text(&broken));
     let name = table.file_name().unwrap().to_str().unwrap();
-    assert!(text(&broken).contains("BAD") && text(&broken).contains(name), "{name} is not in {}", text(&broken));
+    assert!(
+        text(&broken).contains("BAD") && text(&broken).contains(name),
+        "{name} is not in {}",
+        text(&broken)
+    );
     let other = Home::new("1", SEED + 1);
     let foreign = check_of(&home.state(nodes[1]), &other.path("net/genesis.bin"));
-    assert!(!foreign.status.success() && text(&foreign).contains("BAD  store"), "{}", text(&foreign));
+    assert!(
+        !foreign.status.success() && text(&foreign).contains("BAD  store"),
+        "{}",
+        text(&foreign)
+    );
     assert!(text(&check(home.dir.path())).contains("there is no store in"));
 }
 
@@ -256,14 +315,21 @@ fn a_store_is_checked_while_no_node_runs_on_it() {
 fn settings_show_their_layer_and_unknown_keys_are_refused() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("node.toml");
-    fs::write(&file, "state = \"kept\"\nrpc_addr = \"127.0.0.1:1\"\n[rpc]\nbatch_calls_max = 7\n").unwrap();
+    fs::write(&file, "state = \"kept\"\nrpc_addr = \"127.0.0.1:1\"\n[rpc]\nbatch_calls_max = 7\n")
+        .unwrap();
     let show = |more: &[&str]| {
         let mut command = smt(&["config", "show", "--config", file.to_str().unwrap()]);
-        command.env("SMT_RPC_ADDR", "127.0.0.1:2").env("SMT_LISTEN", HERE).args(more).output().unwrap()
+        command
+            .env("SMT_RPC_ADDR", "127.0.0.1:2")
+            .env("SMT_LISTEN", HERE)
+            .args(more)
+            .output()
+            .unwrap()
     };
     let shown = show(&["--origin", "--listen", "/ip4/127.0.0.1/tcp/7"]);
     assert!(shown.status.success(), "{}", text(&shown));
-    let text_of = |name: &str| text(&shown).lines().find(|line| line.starts_with(name)).unwrap().to_owned();
+    let text_of =
+        |name: &str| text(&shown).lines().find(|line| line.starts_with(name)).unwrap().to_owned();
     for (name, value, origin) in [
         ("state", "kept", "file "),
         ("rpc_addr", "127.0.0.1:2", "environment SMT_RPC_ADDR"),
@@ -311,7 +377,10 @@ fn a_replica_whose_clock_is_a_day_ahead_pauses_until_that_is_corrected() {
     // Its turns as the proposer come and go.
     expect(&wrong.rpc, "smt_epoch", |epoch| epoch >= 6.0);
     let (status, said) = get(&wrong.rpc, "/readyz").unwrap();
-    assert!(status == 503 && said.contains("ahead of its peers', so the replica signs nothing"), "{said}");
+    assert!(
+        status == 503 && said.contains("ahead of its peers', so the replica signs nothing"),
+        "{said}"
+    );
     expect(&wrong.rpc, "smt_voting", |voting| voting == 0.0);
     drop((wrong, second));
 
@@ -329,7 +398,11 @@ fn epochs(rpc: &str, params: Value, count: usize) -> Vec<(u64, u64)> {
     while told.len() < count {
         let event = socket.next()["params"]["event"].take();
         let number = |name: &str| event[name].as_str().and_then(|text| text.parse::<u64>().ok());
-        told.extend(number("epoch").map(|epoch| (epoch, epoch)).or_else(|| Some((number("first")?, number("last")?))));
+        told.extend(
+            number("epoch")
+                .map(|epoch| (epoch, epoch))
+                .or_else(|| Some((number("first")?, number("last")?))),
+        );
     }
     told
 }

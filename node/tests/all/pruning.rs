@@ -1,5 +1,5 @@
-//! Replicas that keep only recent epochs report deleted data as such and answer other queries as before. Killing them
-//! at any moment leaves a valid store.
+//! Replicas that keep only recent epochs report deleted data as such and answer other queries as
+//! before. Killing them at any moment leaves a valid store.
 
 use crate::support::join::{BALANCE, Home, Network, Running, SEED, pay};
 use crate::support::net::{Endpoint, LONG, LONG_MS, Rng, eventually, seed, smt, text, turn};
@@ -29,15 +29,23 @@ fn db(home: &Home, node: NodeId, what: &str, more: &[&str]) -> Output {
 /// Waits until nothing before `epoch` is kept.
 pub(crate) fn wait_pruned(endpoint: &Endpoint, epoch: u64) -> u64 {
     endpoint.wait_epoch(epoch + RETAINED.parse::<u64>().unwrap());
-    endpoint.wait_until(&format!("keeps nothing before epoch {epoch}"), |info| info.first_epoch.0 > epoch).first_epoch.0
+    endpoint
+        .wait_until(&format!("keeps nothing before epoch {epoch}"), |info| {
+            info.first_epoch.0 > epoch
+        })
+        .first_epoch
+        .0
 }
 
 /// What a node says of something that it does not keep any more.
 fn gone<T: std::fmt::Debug>(answer: Result<T, ClientError>) -> u64 {
     match answer {
-        Err(ClientError::Rpc(RpcError { kind: ErrorKind::Pruned, retryable: false, details, .. })) => {
-            details["first_epoch"].parse().unwrap()
-        }
+        Err(ClientError::Rpc(RpcError {
+            kind: ErrorKind::Pruned,
+            retryable: false,
+            details,
+            ..
+        })) => details["first_epoch"].parse().unwrap(),
         other => panic!("expected `pruned`, got {other:?}"),
     }
 }
@@ -60,7 +68,12 @@ fn what_is_gone_is_said_to_be_and_the_rest_answers_as_before() {
         at.client.call::<GetAccountHistory>(&asked)
     };
     let follow = |after: &str| {
-        let asked = AccountHistory { address: alice.text(), before: None, after: Some(after.into()), limit: Some(2) };
+        let asked = AccountHistory {
+            address: alice.text(),
+            before: None,
+            after: Some(after.into()),
+            limit: Some(2),
+        };
         at.client.call::<GetAccountHistory>(&asked)
     };
     let page = eventually("a page of the history", LONG, || match history(None) {
@@ -89,8 +102,12 @@ fn what_is_gone_is_said_to_be_and_the_rest_answers_as_before() {
     // A client that follows a quiet account gets a cursor that is still kept.
     assert!(follow(&follow("").unwrap().next.unwrap()).unwrap().entries.is_empty());
     let page = history(None).unwrap();
-    assert!(page.entries.is_empty() && page.next.is_none() && page.first_epoch.unwrap().0 >= kept, "{page:?}");
-    let status = smt(&["status", "--state", home.state(nodes[0]).to_str().unwrap()]).output().unwrap();
+    assert!(
+        page.entries.is_empty() && page.next.is_none() && page.first_epoch.unwrap().0 >= kept,
+        "{page:?}"
+    );
+    let status =
+        smt(&["status", "--state", home.state(nodes[0]).to_str().unwrap()]).output().unwrap();
     assert!(text(&status).contains("payments kept from "), "{}", text(&status));
 
     // Balances, proofs and headers are those of before, and the slots stay taken.
@@ -150,7 +167,10 @@ fn kills_while_epochs_are_deleted_leave_a_whole_store() {
     for node in &nodes[..2] {
         wait_pruned(net.at(*node), epoch.0);
     }
-    assert_eq!(eventually("the oldest payment", LONG, || net.at(nodes[0]).transaction(oldest)).epoch, Some(epoch));
+    assert_eq!(
+        eventually("the oldest payment", LONG, || net.at(nodes[0]).transaction(oldest)).epoch,
+        Some(epoch)
+    );
     eventually("its receipt", LONG, || net.at(nodes[0]).receipt(oldest));
 
     // The first replica still votes: without the second, a quorum needs it.
@@ -164,9 +184,17 @@ fn kills_while_epochs_are_deleted_leave_a_whole_store() {
     let pruned = db(&home, nodes[2], "prune", &["--retain-epochs", RETAINED]);
     assert!(pruned.status.success() && text(&pruned).contains("checked"), "{}", text(&pruned));
     let checked = db(&home, nodes[2], "check", &[]);
-    assert!(checked.status.success() && text(&checked).contains("all kept from epoch "), "{}", text(&checked));
+    assert!(
+        checked.status.success() && text(&checked).contains("all kept from epoch "),
+        "{}",
+        text(&checked)
+    );
     let refused = db(&home, nodes[2], "prune", &["--retain-epochs", "63"]);
-    assert!(!refused.status.success() && text(&refused).contains("at least 64"), "{}", text(&refused));
+    assert!(
+        !refused.status.success() && text(&refused).contains("at least 64"),
+        "{}",
+        text(&refused)
+    );
     let again = Running::start(home.run(nodes[2], &[&network.running[&nodes[0]].peer]));
     network.running.insert(nodes[2], again);
     pay(&network.net(), nodes[2], &alice, seq + 1, &bob);

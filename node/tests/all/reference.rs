@@ -7,13 +7,22 @@ use std::process::Command;
 fn the_generated_pages_are_current() {
     let fresh = tempfile::tempdir().unwrap();
     assert!(
-        Command::new(env!("CARGO_BIN_EXE_smt-node")).arg("reference").arg(fresh.path()).status().unwrap().success()
+        Command::new(env!("CARGO_BIN_EXE_smt-node"))
+            .arg("reference")
+            .arg(fresh.path())
+            .status()
+            .unwrap()
+            .success()
     );
     let book = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference");
-    let mut pages: Vec<_> = fs::read_dir(&fresh).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+    let mut pages: Vec<_> =
+        fs::read_dir(&fresh).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     assert!(pages.len() > 3, "{pages:?}");
     pages.retain(|name| fs::read(book.join(name)).ok() != fs::read(fresh.path().join(name)).ok());
-    assert!(pages.is_empty(), "{pages:?} are out of date: run `cargo run -- reference docs/reference`");
+    assert!(
+        pages.is_empty(),
+        "{pages:?} are out of date: run `cargo run -- reference docs/reference`"
+    );
 }
 
 #[test]

@@ -21,7 +21,8 @@ use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 use tokio_tungstenite::tungstenite::Message;
 
-// ---- a node that answers from examples ------------------------------------------------------------------------------
+// ---- a node that answers from
+// examples ------------------------------------------------------------------------------
 
 #[derive(Default)]
 struct Examples {
@@ -92,7 +93,10 @@ impl Backend for Examples {
         node_info: Empty => NodeInfo,
         get_genesis: GenesisQuery => GenesisReply,
     }
-    async fn submit_transaction(&self, params: schema::SubmitTransaction) -> Result<schema::Submitted, RpcError> {
+    async fn submit_transaction(
+        &self,
+        params: schema::SubmitTransaction,
+    ) -> Result<schema::Submitted, RpcError> {
         match params.wait_for() {
             // Stands for a payment that takes long: tests decide when it is done.
             WaitFor::Credited => {
@@ -111,7 +115,10 @@ impl Backend for Examples {
             _ => example(),
         }
     }
-    async fn submit_transactions(&self, params: schema::SubmitTransactions) -> Result<schema::SubmittedAll, RpcError> {
+    async fn submit_transactions(
+        &self,
+        params: schema::SubmitTransactions,
+    ) -> Result<schema::SubmittedAll, RpcError> {
         let outcomes = params.payments.iter().map(|payment| match payment.0.is_empty() {
             true => Err(RpcError::new(ErrorKind::BadEncoding, "empty")).into(),
             false => example::<schema::Submitted>().into(),
@@ -125,13 +132,21 @@ impl Backend for Examples {
             _ => example(),
         }
     }
-    async fn get_account_history(&self, _: schema::AccountHistory) -> Result<schema::History, RpcError> {
+    async fn get_account_history(
+        &self,
+        _: schema::AccountHistory,
+    ) -> Result<schema::History, RpcError> {
         let entry: schema::HistoryEntry = example()?;
         Ok(schema::History { entries: vec![entry; 4_000], next: None, first_epoch: None })
     }
-    async fn get_transactions(&self, params: schema::ByIds) -> Result<schema::Transactions, RpcError> {
+    async fn get_transactions(
+        &self,
+        params: schema::ByIds,
+    ) -> Result<schema::Transactions, RpcError> {
         let record = example::<schema::Transaction>()?;
-        Ok(schema::Transactions { transactions: params.ids.iter().map(|_| Some(record.clone())).collect() })
+        Ok(schema::Transactions {
+            transactions: params.ids.iter().map(|_| Some(record.clone())).collect(),
+        })
     }
     async fn faucet(&self, _: schema::Faucet) -> Result<schema::Submitted, RpcError> {
         Err(RpcError::new(ErrorKind::NotAvailable, "this network has no faucet"))
@@ -165,10 +180,11 @@ impl Backend for Examples {
     }
 }
 
-// ---- plumbing -------------------------------------------------------------------------------------------------------
+// ----
+// plumbing -------------------------------------------------------------------------------------------------------
 
-/// The default settings, but with timeouts that never expire in a test. So a slow machine causes no timeout, and a test of one
-/// timeout cannot pass because of another.
+/// The default settings, but with timeouts that never expire in a test. So a slow machine causes no
+/// timeout, and a test of one timeout cannot pass because of another.
 fn patient() -> RpcConfig {
     const HOUR_MS: u32 = 3_600_000;
     RpcConfig {
@@ -214,8 +230,10 @@ fn status_of(head: &str) -> u16 {
 }
 
 fn request(method: &str, path: &str, headers: &str, body: &[u8]) -> Vec<u8> {
-    let head =
-        format!("{method} {path} HTTP/1.1\r\n{headers}connection: close\r\ncontent-length: {}\r\n\r\n", body.len());
+    let head = format!(
+        "{method} {path} HTTP/1.1\r\n{headers}connection: close\r\ncontent-length: {}\r\n\r\n",
+        body.len()
+    );
     [head.as_bytes(), body].concat()
 }
 
@@ -249,7 +267,8 @@ fn post_kind(addr: SocketAddr, body: &[u8]) -> (u16, ErrorKind) {
     (status, kind(&serde_json::from_str(&reply).unwrap()))
 }
 
-type Socket = tokio_tungstenite::WebSocketStream<tokio_tungstenite::MaybeTlsStream<tokio::net::TcpStream>>;
+type Socket =
+    tokio_tungstenite::WebSocketStream<tokio_tungstenite::MaybeTlsStream<tokio::net::TcpStream>>;
 
 async fn socket(addr: SocketAddr) -> Socket {
     tokio_tungstenite::connect_async(format!("ws://{addr}/")).await.unwrap().0
@@ -267,7 +286,8 @@ async fn next(socket: &mut Socket) -> Value {
 }
 
 async fn ask(socket: &mut Socket, method: &str, params: Value) -> Value {
-    let body = json!({ "jsonrpc": "2.0", "id": "q", "method": method, "params": params }).to_string();
+    let body =
+        json!({ "jsonrpc": "2.0", "id": "q", "method": method, "params": params }).to_string();
     socket.send(Message::text(body)).await.unwrap();
     next(socket).await
 }
@@ -278,14 +298,17 @@ fn until(what: &str, is_so: impl Fn() -> bool) {
 }
 
 fn wait_for_a_place(addr: SocketAddr) {
-    until("a free place", || post(addr, br#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#).0 == 200);
+    until("a free place", || {
+        post(addr, br#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#).0 == 200
+    });
 }
 
 fn epoch_event() -> Event {
     Event::Epoch(serde_json::from_value(schema::EpochEvent::example()).unwrap())
 }
 
-// ---- the table ------------------------------------------------------------------------------------------------------
+// ---- the
+// table ------------------------------------------------------------------------------------------------------
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_method_of_the_table_is_served_and_takes_its_example() {
@@ -293,27 +316,45 @@ async fn every_method_of_the_table_is_served_and_takes_its_example() {
     for row in METHODS {
         let mut params = (row.params.example)();
         // An example has every optional field, but this one excludes `after`.
-        params.as_object_mut().filter(|fields| fields.contains_key("after")).map(|fields| fields.remove("before"));
+        params
+            .as_object_mut()
+            .filter(|fields| fields.contains_key("after"))
+            .map(|fields| fields.remove("before"));
         let reply = call(server.local_addr(), row.name, params);
         if row.permission == Permission::Admin {
             assert_eq!(kind(&reply), ErrorKind::Unauthorized, "{reply}");
             continue;
         }
         if row.name == "smt_faucet" || row.websocket_only || row.name == "smt_subscribe" {
-            assert!([ErrorKind::NotAvailable, ErrorKind::InvalidParams].contains(&kind(&reply)), "{reply}");
+            assert!(
+                [ErrorKind::NotAvailable, ErrorKind::InvalidParams].contains(&kind(&reply)),
+                "{reply}"
+            );
         } else {
-            assert!(methods::decodes(row.name, &(row.params.example)(), &reply["result"]), "{reply}");
+            assert!(
+                methods::decodes(row.name, &(row.params.example)(), &reply["result"]),
+                "{reply}"
+            );
         }
     }
     let discovered = call(server.local_addr(), "rpc.discover", json!([]));
-    let names: Vec<_> =
-        discovered["result"]["methods"].as_array().unwrap().iter().map(|m| m["name"].as_str()).collect();
+    let names: Vec<_> = discovered["result"]["methods"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|m| m["name"].as_str())
+        .collect();
     assert_eq!(names, METHODS.iter().map(|row| Some(row.name)).collect::<Vec<_>>());
-    let (status, page) = raw(server.local_addr(), &request("GET", "/openrpc.json", "host: [::1]:80\r\n", b""));
-    assert_eq!((status, serde_json::from_str::<Value>(&page).unwrap()), (200, discovered["result"].clone()));
+    let (status, page) =
+        raw(server.local_addr(), &request("GET", "/openrpc.json", "host: [::1]:80\r\n", b""));
+    assert_eq!(
+        (status, serde_json::from_str::<Value>(&page).unwrap()),
+        (200, discovered["result"].clone())
+    );
 }
 
-// ---- refusals -------------------------------------------------------------------------------------------------------
+// ----
+// refusals -------------------------------------------------------------------------------------------------------
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_error_is_short_whatever_the_request_holds() {
@@ -335,12 +376,15 @@ async fn an_error_is_short_whatever_the_request_holds() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bad_requests_have_their_kinds() {
-    let (server, _backend) = start(RpcConfig { request_bytes_max: 4_096, batch_calls_max: 3, ..patient() });
+    let (server, _backend) =
+        start(RpcConfig { request_bytes_max: 4_096, batch_calls_max: 3, ..patient() });
     let addr = server.local_addr();
     let ok = r#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#;
     let batch = |count: usize| format!("[{}]", vec![ok; count].join(","));
     let nested = format!("{}{}", "[".repeat(1_000), "]".repeat(1_000));
-    let deep = format!(r#"{{"jsonrpc":"2.0","id":1,"method":"smt_getAccount","params":{{"address":{nested}}}}}"#);
+    let deep = format!(
+        r#"{{"jsonrpc":"2.0","id":1,"method":"smt_getAccount","params":{{"address":{nested}}}}}"#
+    );
     for (body, status, expected) in [
         ("", 200, ErrorKind::MalformedJson),
         ("{", 200, ErrorKind::MalformedJson),
@@ -353,14 +397,25 @@ async fn bad_requests_have_their_kinds() {
         (r#"{"jsonrpc":"2.0","id":{},"method":"smt_nodeInfo"}"#, 200, ErrorKind::InvalidRequest),
         (r#"{"jsonrpc":"2.0","id":1,"method":5}"#, 200, ErrorKind::InvalidRequest),
         (r#"{"jsonrpc":"2.0","id":1,"method":"smt_nothing"}"#, 200, ErrorKind::UnknownMethod),
-        (r#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo","params":[1]}"#, 200, ErrorKind::InvalidParams),
+        (
+            r#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo","params":[1]}"#,
+            200,
+            ErrorKind::InvalidParams,
+        ),
         (&batch(4), 200, ErrorKind::BatchTooLarge),
         (&" ".repeat(4_097), 413, ErrorKind::BodyTooLarge),
         (&" ".repeat(4_096 * 12), 413, ErrorKind::BodyTooLarge),
     ] {
         assert_eq!(post_kind(addr, body.as_bytes()), (status, expected), "{body:.80}");
     }
-    assert_eq!(serde_json::from_str::<Value>(&post(addr, batch(3).as_bytes()).1).unwrap().as_array().unwrap().len(), 3);
+    assert_eq!(
+        serde_json::from_str::<Value>(&post(addr, batch(3).as_bytes()).1)
+            .unwrap()
+            .as_array()
+            .unwrap()
+            .len(),
+        3
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -370,18 +425,58 @@ async fn bad_parameters_have_their_kinds_and_name_the_field() {
     for (method, params, expected, named) in [
         ("smt_getAccount", json!({}), ErrorKind::InvalidParams, "address"),
         ("smt_getAccount", json!({"address": 5}), ErrorKind::InvalidParams, "address: "),
-        ("smt_getAccount", json!({"address": "x", "epoch": "1"}), ErrorKind::InvalidParams, "epoch"),
+        (
+            "smt_getAccount",
+            json!({"address": "x", "epoch": "1"}),
+            ErrorKind::InvalidParams,
+            "epoch",
+        ),
         ("smt_getReceipt", json!({"id": "zz"}), ErrorKind::BadEncoding, "id: "),
         ("smt_submitTransaction", json!({"payment": "0"}), ErrorKind::BadEncoding, "payment: "),
-        ("smt_submitTransaction", json!({"payment": "00", "wait": "proven"}), ErrorKind::InvalidParams, "wait: "),
-        ("smt_submitTransaction", json!({"payment": "00", "timeout_ms": 60_001}), ErrorKind::InvalidParams, "60001"),
-        ("smt_submitTransaction", json!({"payment": "00", "timeout_ms": -1}), ErrorKind::InvalidParams, "timeout_ms"),
+        (
+            "smt_submitTransaction",
+            json!({"payment": "00", "wait": "proven"}),
+            ErrorKind::InvalidParams,
+            "wait: ",
+        ),
+        (
+            "smt_submitTransaction",
+            json!({"payment": "00", "timeout_ms": 60_001}),
+            ErrorKind::InvalidParams,
+            "60001",
+        ),
+        (
+            "smt_submitTransaction",
+            json!({"payment": "00", "timeout_ms": -1}),
+            ErrorKind::InvalidParams,
+            "timeout_ms",
+        ),
         ("smt_submitTransactions", json!({"payments": []}), ErrorKind::InvalidParams, "0 items"),
-        ("smt_submitTransactions", json!({"payments": vec!["00"; 1_025]}), ErrorKind::InvalidParams, "1025"),
-        ("smt_getAccountHistory", json!({"address": "x", "limit": 101}), ErrorKind::InvalidParams, "101"),
+        (
+            "smt_submitTransactions",
+            json!({"payments": vec!["00"; 1_025]}),
+            ErrorKind::InvalidParams,
+            "1025",
+        ),
+        (
+            "smt_getAccountHistory",
+            json!({"address": "x", "limit": 101}),
+            ErrorKind::InvalidParams,
+            "101",
+        ),
         ("smt_getSnapshot", json!({"shard": "0", "epoch": 1}), ErrorKind::InvalidParams, "epoch: "),
-        ("smt_getSnapshot", json!({"shard": "0", "epoch": "01"}), ErrorKind::InvalidParams, "epoch: "),
-        ("smt_faucet", json!({"address": "x", "amount": "18446744073709551616"}), ErrorKind::InvalidParams, "amount: "),
+        (
+            "smt_getSnapshot",
+            json!({"shard": "0", "epoch": "01"}),
+            ErrorKind::InvalidParams,
+            "epoch: ",
+        ),
+        (
+            "smt_faucet",
+            json!({"address": "x", "amount": "18446744073709551616"}),
+            ErrorKind::InvalidParams,
+            "amount: ",
+        ),
         ("smt_subscribe", json!({"topic": "epochs", "id": id}), ErrorKind::InvalidParams, "epochs"),
         ("smt_subscribe", json!({"topic": "account"}), ErrorKind::InvalidParams, "address"),
         ("smt_subscribe", json!({"topic": "epochs"}), ErrorKind::NotAvailable, "ws://"),
@@ -425,8 +520,8 @@ async fn web_pages_and_rebound_names_are_kept_out() {
     ] {
         assert_eq!(ask(bad), (403, Some(ErrorKind::Forbidden)), "{bad}");
     }
-    let upgrade = "host: evil.example\r\nupgrade: websocket\r\nsec-websocket-version: 13\r\n\
-                   sec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
+    let upgrade = "host: evil.example\r\nupgrade: websocket\r\nsec-websocket-version: \
+                   13\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
     assert_eq!(raw(server.local_addr(), &request("GET", "/", upgrade, b"")).0, 403);
 }
 
@@ -436,19 +531,31 @@ async fn web_pages_of_allowed_origins_may_call_and_read() {
     let (server, _backend) = start(config);
     let ask = |method: &str, origin: &str, body: &[u8]| {
         let mut stream = connect(server.local_addr());
-        let headers =
-            format!("host: localhost\r\norigin: {origin}\r\naccess-control-request-headers: content-type\r\n");
+        let headers = format!(
+            "host: localhost\r\norigin: {origin}\r\naccess-control-request-headers: \
+             content-type\r\n"
+        );
         stream.write_all(&request(method, "/", &headers, body)).unwrap();
         let mut answer = String::new();
         stream.read_to_string(&mut answer).unwrap();
         let head = answer.split("\r\n\r\n").next().unwrap().to_ascii_lowercase();
-        let told =
-            |name: &str| head.lines().find_map(|line| line.strip_prefix(name)).map(|value| value.trim().to_owned());
-        (status_of(&head), told("access-control-allow-origin:"), told("access-control-allow-headers:"))
+        let told = |name: &str| {
+            head.lines()
+                .find_map(|line| line.strip_prefix(name))
+                .map(|value| value.trim().to_owned())
+        };
+        (
+            status_of(&head),
+            told("access-control-allow-origin:"),
+            told("access-control-allow-headers:"),
+        )
     };
     let allowed = Some("https://wallet.example".to_owned());
     let call = br#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#;
-    assert_eq!(ask("OPTIONS", "https://wallet.example", b""), (204, allowed.clone(), Some("content-type".into())));
+    assert_eq!(
+        ask("OPTIONS", "https://wallet.example", b""),
+        (204, allowed.clone(), Some("content-type".into()))
+    );
     assert_eq!(ask("POST", "https://wallet.example", call), (200, allowed, None));
     for (method, body) in [("OPTIONS", &b""[..]), ("POST", call)] {
         assert_eq!(ask(method, "https://evil.example", body), (403, None, None));
@@ -458,7 +565,8 @@ async fn web_pages_of_allowed_origins_may_call_and_read() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_id_comes_back_as_it_was_written() {
     let (server, _backend) = start(patient());
-    for id in ["340282366920938463463374607431768211456", "-1.50", "1e3", r#""\u00e4 ü""#, "null"] {
+    for id in ["340282366920938463463374607431768211456", "-1.50", "1e3", r#""\u00e4 ü""#, "null"]
+    {
         let body = format!(r#"{{"jsonrpc":"2.0","id":{id},"method":"smt_nodeInfo"}}"#);
         let (_, reply) = post(server.local_addr(), body.as_bytes());
         assert!(reply.contains(&format!(r#""id":{id},"result""#)), "{reply}");
@@ -478,39 +586,58 @@ async fn other_paths_and_health() {
     for path in ["/livez", "/readyz", "/metrics", "/openrpc.json", "/", "/nothing"] {
         assert_eq!(head(path), (get(path).0, String::new()), "{path}");
     }
-    let (_, reply) = post(addr, "\u{feff}{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"smt_nodeInfo\"}".as_bytes());
+    let (_, reply) =
+        post(addr, "\u{feff}{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"smt_nodeInfo\"}".as_bytes());
     assert!(reply.contains("\"result\""), "{reply}");
     backend.not_ready.lock().unwrap().push("2 of 3 replicas of shard 0.1 do not answer".into());
     assert_eq!(head("/readyz").0, 503);
     let (status, reply) = get("/readyz");
     let reply: Value = serde_json::from_str(&reply).unwrap();
-    assert_eq!((status, &reply["readiness"], &reply["ready"]), (503, &json!("no_quorum"), &json!(false)));
+    assert_eq!(
+        (status, &reply["readiness"], &reply["ready"]),
+        (503, &json!("no_quorum"), &json!(false))
+    );
     assert_eq!(reply["reasons"][0], "2 of 3 replicas of shard 0.1 do not answer");
     assert_eq!(get("/livez").0, 200);
     backend.not_ready.lock().unwrap().push("hangs".into());
     assert_eq!(get("/livez").0, 503);
     let (status, page) = get("/");
     assert!(status == 200 && page.starts_with("<!doctype html>"), "{status}: {page}");
-    let known = format!("host: localhost\r\nif-none-match: \"{}\"\r\n", blake3::hash(page.as_bytes()).to_hex());
+    let known = format!(
+        "host: localhost\r\nif-none-match: \"{}\"\r\n",
+        blake3::hash(page.as_bytes()).to_hex()
+    );
     assert_eq!(raw(addr, &request("GET", "/", &known, b"")), (304, String::new()));
-    for (method, path, status) in [("GET", "/nothing", 404), ("POST", "/livez", 405), ("OPTIONS", "/", 405)] {
+    for (method, path, status) in
+        [("GET", "/nothing", 404), ("POST", "/livez", 405), ("OPTIONS", "/", 405)]
+    {
         let (got, reply) = raw(addr, &request(method, path, "host: localhost\r\n", b""));
-        assert_eq!((got, kind(&serde_json::from_str(&reply).unwrap())), (status, ErrorKind::InvalidRequest), "{path}");
+        assert_eq!(
+            (got, kind(&serde_json::from_str(&reply).unwrap())),
+            (status, ErrorKind::InvalidRequest),
+            "{path}"
+        );
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn metrics_are_those_of_the_table_with_the_endpoints_own_counts() {
-    let (server, _backend) = start(limited(RpcConfig { rate_per_s: 1, rate_burst_ms: 9_000, ..patient() }));
+    let (server, _backend) =
+        start(limited(RpcConfig { rate_per_s: 1, rate_burst_ms: 9_000, ..patient() }));
     let addr = server.local_addr();
     call(addr, "smt_nodeInfo", json!({}));
-    assert_eq!(kind(&call(addr, "smt_getAccount", json!({"address": "nobody"}))), ErrorKind::UnknownAccount);
+    assert_eq!(
+        kind(&call(addr, "smt_getAccount", json!({"address": "nobody"}))),
+        ErrorKind::UnknownAccount
+    );
     assert_eq!(post_kind(addr, b"{").1, ErrorKind::MalformedJson);
     let scrape = || raw(addr, &request("GET", "/metrics", "host: localhost\r\n", b""));
     let (status, text) = scrape();
     assert_eq!(status, 200, "{text}");
-    let families: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split(' ').next()).collect();
-    let names: Vec<&str> = METRICS.iter().map(|metric| metric.name.trim_end_matches("_total")).collect();
+    let families: Vec<&str> =
+        text.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split(' ').next()).collect();
+    let names: Vec<&str> =
+        METRICS.iter().map(|metric| metric.name.trim_end_matches("_total")).collect();
     assert_eq!(families, names);
     for line in [
         "smt_readiness{state=\"ready\"} 1.0",
@@ -521,13 +648,20 @@ async fn metrics_are_those_of_the_table_with_the_endpoints_own_counts() {
     ] {
         assert!(text.lines().any(|other| other == line), "{line} is not in {text}");
     }
-    // The scrape's own, and those of the calls before it that the server has not seen the end of yet.
-    let open = text.lines().find_map(|line| line.strip_prefix("smt_rpc_connections ")?.parse::<f64>().ok());
+    // The scrape's own, and those of the calls before it that the server has not seen the end of
+    // yet.
+    let open = text
+        .lines()
+        .find_map(|line| line.strip_prefix("smt_rpc_connections ")?.parse::<f64>().ok());
     assert!(open.is_some_and(|open| (1.0..=4.0).contains(&open)), "{open:?}");
-    // Scrapes are paid for like calls: the second goes beyond what was saved up, the third is refused.
+    // Scrapes are paid for like calls: the second goes beyond what was saved up, the third is
+    // refused.
     assert_eq!(scrape().0, 200);
     let (status, reply) = scrape();
-    assert_eq!((status, kind(&serde_json::from_str(&reply).unwrap())), (429, ErrorKind::RateLimited));
+    assert_eq!(
+        (status, kind(&serde_json::from_str(&reply).unwrap())),
+        (429, ErrorKind::RateLimited)
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -538,7 +672,8 @@ async fn notifications_get_no_reply_and_batches_keep_their_order() {
     let mixed = format!(
         r#"[{silent},{{"jsonrpc":"2.0","id":"a","method":"smt_nodeInfo"}},1,{{"jsonrpc":"2.0","id":null,"method":"x"}}]"#
     );
-    let replies: Value = serde_json::from_str(&post(server.local_addr(), mixed.as_bytes()).1).unwrap();
+    let replies: Value =
+        serde_json::from_str(&post(server.local_addr(), mixed.as_bytes()).1).unwrap();
     let replies = replies.as_array().unwrap();
     assert_eq!(replies.len(), 3);
     assert_eq!((&replies[0]["id"], replies[0].get("error")), (&json!("a"), None));
@@ -551,7 +686,11 @@ async fn a_panic_of_the_back_end_costs_one_call() {
     let (server, _backend) = start(patient());
     let reply = call(server.local_addr(), "smt_getAccount", json!({"address": "panic"}));
     assert_eq!(kind(&reply), ErrorKind::Internal);
-    assert!(call(server.local_addr(), "smt_getAccount", json!({"address": "x"})).get("result").is_some());
+    assert!(
+        call(server.local_addr(), "smt_getAccount", json!({"address": "x"}))
+            .get("result")
+            .is_some()
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -560,7 +699,11 @@ async fn long_replies_and_slow_calls_are_cut_off() {
     let (hasty, _backend) = start(RpcConfig { call_timeout_ms: 50, ..patient() });
     let reply = call(server.local_addr(), "smt_getAccountHistory", json!({"address": "x"}));
     assert_eq!(kind(&reply), ErrorKind::ResponseTooLarge);
-    let reply = call(hasty.local_addr(), "smt_submitTransaction", json!({"payment": "00", "wait": "credited"}));
+    let reply = call(
+        hasty.local_addr(),
+        "smt_submitTransaction",
+        json!({"payment": "00", "wait": "credited"}),
+    );
     assert_eq!(kind(&reply), ErrorKind::Timeout);
     let item = r#"{"jsonrpc":"2.0","id":5,"method":"smt_nodeInfo"}"#;
     let batch = format!("[{}]", vec![item; 50].join(","));
@@ -580,8 +723,12 @@ async fn rate_is_limited_by_cost() {
     assert!(call(server.local_addr(), "smt_submitTransactions", payments).get("result").is_some());
     let reply = call(server.local_addr(), "smt_nodeInfo", json!({}));
     assert_eq!(kind(&reply), ErrorKind::RateLimited);
-    let wait: u64 = reply["error"]["data"]["details"]["retry_after_ms"].as_str().unwrap().parse().unwrap();
-    assert!((9_000_000..=10_000_000).contains(&wait), "1,000 payments cost 10,000 units: {wait} ms");
+    let wait: u64 =
+        reply["error"]["data"]["details"]["retry_after_ms"].as_str().unwrap().parse().unwrap();
+    assert!(
+        (9_000_000..=10_000_000).contains(&wait),
+        "1,000 payments cost 10,000 units: {wait} ms"
+    );
     assert_eq!(post_kind(server.local_addr(), b"{"), (200, ErrorKind::RateLimited));
 }
 
@@ -622,8 +769,13 @@ async fn one_address_leaves_places_and_health_is_always_answered() {
     let mut idle: Vec<TcpStream> = (0..100).map(|_| connect(addr)).collect();
     let body = br#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#;
     assert_eq!(post_kind(addr, body), (503, ErrorKind::TooManyConnections));
-    assert_eq!(get(connect_from("127.0.0.2", addr).await, "/openrpc.json"), 200, "others have places");
-    // The endpoint fills up, and the address with most places gives them to newcomers, until each has one.
+    assert_eq!(
+        get(connect_from("127.0.0.2", addr).await, "/openrpc.json"),
+        200,
+        "others have places"
+    );
+    // The endpoint fills up, and the address with most places gives them to newcomers, until each
+    // has one.
     for host in 3..8 {
         idle.push(connect_from(&format!("127.0.0.{host}"), addr).await);
     }
@@ -638,7 +790,12 @@ async fn one_address_leaves_places_and_health_is_always_answered() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn behind_a_proxy_limits_are_each_clients_own() {
-    let config = RpcConfig { rate_per_s: 1, rate_burst_ms: 1_000, connections_per_address_max: 1, ..patient() };
+    let config = RpcConfig {
+        rate_per_s: 1,
+        rate_burst_ms: 1_000,
+        connections_per_address_max: 1,
+        ..patient()
+    };
     let (server, backend) = start(limited(config));
     let addr = server.local_addr();
     let ask = |client: &str, body: &str| {
@@ -673,11 +830,18 @@ async fn behind_a_proxy_limits_are_each_clients_own() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_exempt_client_has_no_rate_limit_and_no_other_privilege() {
     let exempt = vec!["192.0.2.0/28".into(), "127.0.0.1".into()];
-    let (server, _backend) = start(limited(RpcConfig { rate_per_s: 1, rate_burst_ms: 1_000, exempt, ..patient() }));
+    let (server, _backend) =
+        start(limited(RpcConfig { rate_per_s: 1, rate_burst_ms: 1_000, exempt, ..patient() }));
     let ask = |forwarded: &str, method: &str, params: Value| -> Value {
-        let header = if forwarded.is_empty() { String::new() } else { format!("x-forwarded-for: {forwarded}\r\n") };
-        let body = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params }).to_string();
-        let request = request("POST", "/", &format!("host: localhost\r\n{header}"), body.as_bytes());
+        let header = if forwarded.is_empty() {
+            String::new()
+        } else {
+            format!("x-forwarded-for: {forwarded}\r\n")
+        };
+        let body =
+            json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params }).to_string();
+        let request =
+            request("POST", "/", &format!("host: localhost\r\n{header}"), body.as_bytes());
         serde_json::from_str(&raw(server.local_addr(), &request).1).unwrap()
     };
     for (case, forwarded, is_exempt) in [
@@ -688,32 +852,46 @@ async fn an_exempt_client_has_no_rate_limit_and_no_other_privilege() {
         ("unknown to an exempt proxy", "192.0.2.1, unknown", false),
     ] {
         // The first call uses up a client's allowance for hours.
-        let [first, second] =
-            [(); 2].map(|()| ask(forwarded, "smt_submitTransactions", json!({"payments": vec!["00"; 1_000]})));
-        assert!(first.get("error").is_none() && second.get("error").is_none() == is_exempt, "{case}: {second}");
+        let [first, second] = [(); 2].map(|()| {
+            ask(forwarded, "smt_submitTransactions", json!({"payments": vec!["00"; 1_000]}))
+        });
+        assert!(
+            first.get("error").is_none() && second.get("error").is_none() == is_exempt,
+            "{case}: {second}"
+        );
         let message = second["error"]["message"].as_str().unwrap_or_default();
-        assert!(is_exempt || message.contains("rpc.rate_per_s") && message.contains("rpc.exempt"), "{message}");
+        assert!(
+            is_exempt || message.contains("rpc.rate_per_s") && message.contains("rpc.exempt"),
+            "{message}"
+        );
     }
-    assert_eq!(kind(&ask("192.0.2.1", "admin_setLogLevel", json!({"filter": "warn"}))), ErrorKind::Unauthorized);
+    assert_eq!(
+        kind(&ask("192.0.2.1", "admin_setLogLevel", json!({"filter": "warn"}))),
+        ErrorKind::Unauthorized
+    );
 }
 
 /// Bytes that the endpoint holds for clients.
 fn held(addr: SocketAddr) -> usize {
     let (_, text) = raw(addr, &request("GET", "/metrics", "host: localhost\r\n", b""));
-    text.lines().find_map(|line| line.strip_prefix("smt_rpc_held_bytes ")?.parse::<f64>().ok()).unwrap() as usize
+    text.lines()
+        .find_map(|line| line.strip_prefix("smt_rpc_held_bytes ")?.parse::<f64>().ok())
+        .unwrap() as usize
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_client_that_reads_nothing_holds_its_share_and_no_more() {
     const MEMORY: usize = 32 << 20;
-    // Twice what the share and the kernel's buffers hold. Not more, because the server encodes every reply, in this unoptimised
-    // program and perhaps on its only thread, before it answers `held`.
+    // Twice what the share and the kernel's buffers hold. Not more, because the server encodes
+    // every reply, in this unoptimised program and perhaps on its only thread, before it answers
+    // `held`.
     const CALLS: usize = 20;
     let config = RpcConfig { memory_bytes_max: MEMORY, ..patient() };
     let (server, _backend) = start(config);
     let addr = server.local_addr();
     // Some 1.5 MB each.
-    let body = r#"{"jsonrpc":"2.0","id":1,"method":"smt_getAccountHistory","params":{"address":"x"}}"#;
+    let body =
+        r#"{"jsonrpc":"2.0","id":1,"method":"smt_getAccountHistory","params":{"address":"x"}}"#;
     let mut socket = socket(addr).await;
     for _ in 0..CALLS {
         socket.send(Message::text(body)).await.unwrap();
@@ -768,19 +946,27 @@ async fn half_a_request_does_not_hold_a_place() {
     }
 
     let (server, _backend) = start(RpcConfig { body_timeout_ms: 100, ..patient() });
-    let half = b"POST / HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\ncontent-length: 100\r\n\r\n{";
+    let half =
+        b"POST / HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\ncontent-length: 100\r\n\r\n{";
     let (status, reply) = raw(server.local_addr(), half);
     assert_eq!((status, kind(&serde_json::from_str(&reply).unwrap())), (408, ErrorKind::Timeout));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn http_client_that_never_reads_does_not_hold_a_place() {
-    let config = RpcConfig { connections_max: 1, write_timeout_ms: 100, response_bytes_max: 64 << 20, ..patient() };
+    let config = RpcConfig {
+        connections_max: 1,
+        write_timeout_ms: 100,
+        response_bytes_max: 64 << 20,
+        ..patient()
+    };
     let (server, _backend) = start(config);
     let mut stream = connect(server.local_addr());
     stream.set_write_timeout(Some(Duration::from_millis(200))).unwrap();
-    let body = br#"{"jsonrpc":"2.0","id":1,"method":"smt_getAccountHistory","params":{"address":"x"}}"#;
-    let head = format!("POST / HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}\r\n\r\n", body.len());
+    let body =
+        br#"{"jsonrpc":"2.0","id":1,"method":"smt_getAccountHistory","params":{"address":"x"}}"#;
+    let head =
+        format!("POST / HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}\r\n\r\n", body.len());
     for _ in 0..60 {
         if stream.write_all(&[head.as_bytes(), body].concat()).is_err() {
             break;
@@ -803,7 +989,8 @@ fn busy_port_is_named() {
         other => panic!("{other:?}"),
     }
     drop(first);
-    // Free again at once; another test may take this port or that one before we do, but not twenty in a row.
+    // Free again at once; another test may take this port or that one before we do, but not twenty
+    // in a row.
     let is_free_again = || {
         let addr = any().local_addr();
         bind(addr).is_ok()
@@ -811,14 +998,19 @@ fn busy_port_is_named() {
     assert!((0..20).any(|_| is_free_again()));
 }
 
-// ---- WebSocket ------------------------------------------------------------------------------------------------------
+// ----
+// WebSocket ------------------------------------------------------------------------------------------------------
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn subscriptions_start_deliver_and_end() {
     let (server, backend) = start(RpcConfig { subscriptions_max: 2, ..patient() });
     let mut socket = socket(server.local_addr()).await;
-    let first = ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await["result"]["subscription"].clone();
-    let second = ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await["result"]["subscription"].clone();
+    let first = ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await["result"]
+        ["subscription"]
+        .clone();
+    let second = ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await["result"]
+        ["subscription"]
+        .clone();
     assert_ne!(first, second);
     let third = ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await;
     assert_eq!(kind(&third), ErrorKind::TooManySubscriptions);
@@ -837,9 +1029,12 @@ async fn subscriptions_start_deliver_and_end() {
     assert!(!sinks[0].send(epoch_event()));
 
     // A place is free again, and a refused subscription does not keep one.
-    let refused = ask(&mut socket, "smt_subscribe", json!({"topic": "account", "address": "nobody"})).await;
+    let refused =
+        ask(&mut socket, "smt_subscribe", json!({"topic": "account", "address": "nobody"})).await;
     assert_eq!(kind(&refused), ErrorKind::UnknownAccount);
-    assert!(ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await.get("result").is_some());
+    assert!(
+        ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await.get("result").is_some()
+    );
 
     drop(sinks);
     backend.sinks.lock().unwrap().clear();
@@ -851,7 +1046,8 @@ async fn subscriptions_start_deliver_and_end() {
 async fn slow_reader_gets_what_was_queued_and_then_the_reason() {
     falls_behind(RpcConfig { subscription_queue_max: 8, ..patient() }).await;
     // Few bytes may wait, however many events.
-    let few_bytes = RpcConfig { subscription_queue_max: 20_000_000, memory_bytes_max: 80_000, ..patient() };
+    let few_bytes =
+        RpcConfig { subscription_queue_max: 20_000_000, memory_bytes_max: 80_000, ..patient() };
     falls_behind(few_bytes).await;
 }
 
@@ -862,7 +1058,8 @@ async fn falls_behind(config: RpcConfig) {
     let sink = backend.sinks.lock().unwrap()[0].clone();
     let mut sent = 0u64;
     loop {
-        let mut event: schema::EpochEvent = serde_json::from_value(schema::EpochEvent::example()).unwrap();
+        let mut event: schema::EpochEvent =
+            serde_json::from_value(schema::EpochEvent::example()).unwrap();
         event.epoch.0 = sent;
         if !sink.send(Event::Epoch(event)) {
             break;
@@ -885,10 +1082,15 @@ async fn a_socket_is_not_read_while_as_many_of_its_calls_as_may_be_are_under_way
     let (server, backend) = start(RpcConfig { socket_calls_max: 2, ..patient() });
     let mut socket = socket(server.local_addr()).await;
     let call = |id: u8, method: &str, params: Value| {
-        Message::text(json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": params }).to_string())
+        Message::text(
+            json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": params }).to_string(),
+        )
     };
     for id in [1, 2] {
-        socket.send(call(id, "smt_submitTransaction", json!({"payment": "00", "wait": "credited"}))).await.unwrap();
+        socket
+            .send(call(id, "smt_submitTransaction", json!({"payment": "00", "wait": "credited"})))
+            .await
+            .unwrap();
         backend.arrived.notified().await;
     }
     socket.send(call(3, "smt_nodeInfo", json!({}))).await.unwrap();
@@ -911,7 +1113,8 @@ async fn reader_that_takes_no_bytes_loses_the_connection() {
         ..patient()
     });
     let mut socket = socket(server.local_addr()).await;
-    let body = r#"{"jsonrpc":"2.0","id":1,"method":"smt_getAccountHistory","params":{"address":"x"}}"#;
+    let body =
+        r#"{"jsonrpc":"2.0","id":1,"method":"smt_getAccountHistory","params":{"address":"x"}}"#;
     for _ in 0..60 {
         if socket.send(Message::text(body)).await.is_err() {
             break;
@@ -934,7 +1137,10 @@ async fn socket_errors_have_kinds_and_do_not_end_it() {
     }
     socket.send(Message::text(" ".repeat(1_001))).await.unwrap();
     let message = tokio::time::timeout(LONG, socket.next()).await.unwrap().unwrap().unwrap();
-    assert!(matches!(&message, Message::Close(Some(frame)) if u16::from(frame.code) == 1009), "{message:?}");
+    assert!(
+        matches!(&message, Message::Close(Some(frame)) if u16::from(frame.code) == 1009),
+        "{message:?}"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -942,8 +1148,9 @@ async fn silent_peer_is_dropped() {
     let (server, _backend) = start(RpcConfig { ping_ms: 400, connections_max: 1, ..patient() });
     // Upgrades and then never answers a ping.
     let mut stream = connect(server.local_addr());
-    let upgrade = "host: localhost\r\nupgrade: websocket\r\nconnection: upgrade\r\nsec-websocket-version: 13\r\n\
-                   sec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
+    let upgrade = "host: localhost\r\nupgrade: websocket\r\nconnection: \
+                   upgrade\r\nsec-websocket-version: 13\r\nsec-websocket-key: \
+                   AAAAAAAAAAAAAAAAAAAAAA==\r\n";
     stream.write_all(format!("GET / HTTP/1.1\r\n{upgrade}\r\n").as_bytes()).unwrap();
     let mut all = Vec::new();
     stream.read_to_end(&mut all).unwrap();
@@ -951,7 +1158,8 @@ async fn silent_peer_is_dropped() {
     assert!(all.windows(2).any(|frame| frame == [0x89, 0x00]), "pinged before it was dropped");
 }
 
-// ---- the end --------------------------------------------------------------------------------------------------------
+// ---- the
+// end --------------------------------------------------------------------------------------------------------
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn shutdown_lets_calls_finish_and_tells_subscribers() {
@@ -960,8 +1168,11 @@ async fn shutdown_lets_calls_finish_and_tells_subscribers() {
     let mut socket = socket(addr).await;
     ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await;
     let client = Client::new(format!("http://{addr}"));
-    let params =
-        schema::SubmitTransaction { payment: HexBytes(vec![0]), wait: Some(WaitFor::Credited), timeout_ms: None };
+    let params = schema::SubmitTransaction {
+        payment: HexBytes(vec![0]),
+        wait: Some(WaitFor::Credited),
+        timeout_ms: None,
+    };
     let slow = std::thread::spawn(move || client.call::<SubmitTransaction>(&params));
     backend.arrived.notified().await;
     let ending = tokio::spawn(server.shutdown(LONG));
@@ -979,15 +1190,19 @@ async fn shutdown_lets_calls_finish_and_tells_subscribers() {
 async fn shutdown_cuts_off_at_its_deadline() {
     let (server, backend) = start(patient());
     let client = Client::new(format!("http://{}", server.local_addr()));
-    let params =
-        schema::SubmitTransaction { payment: HexBytes(vec![0]), wait: Some(WaitFor::Credited), timeout_ms: None };
+    let params = schema::SubmitTransaction {
+        payment: HexBytes(vec![0]),
+        wait: Some(WaitFor::Credited),
+        timeout_ms: None,
+    };
     let slow = std::thread::spawn(move || client.call::<SubmitTransaction>(&params));
     backend.arrived.notified().await;
     assert!(!server.shutdown(Duration::from_millis(50)).await);
     assert!(matches!(slow.join().unwrap(), Err(ClientError::Transport { .. })));
 }
 
-// ---- the typed client -----------------------------------------------------------------------------------------------
+// ---- the typed
+// client -----------------------------------------------------------------------------------------------
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn client_reads_replies_and_errors() {
@@ -995,10 +1210,15 @@ async fn client_reads_replies_and_errors() {
     let client = Client::new(format!("http://{}", server.local_addr()));
     let info = client.call::<GetNodeInfo>(&schema::Empty {}).unwrap();
     assert_eq!(serde_json::to_value(info).unwrap(), schema::NodeInfo::example());
-    let unknown = client.call::<GetAccount>(&schema::ByAddress { address: AddressText("nobody".into()) }).unwrap_err();
+    let unknown = client
+        .call::<GetAccount>(&schema::ByAddress { address: AddressText("nobody".into()) })
+        .unwrap_err();
     assert_eq!((unknown.kind(), unknown.retryable()), (Some(ErrorKind::UnknownAccount), false));
-    let params =
-        schema::SubmitTransaction { payment: HexBytes(vec![0]), wait: Some(WaitFor::Snapshotted), timeout_ms: Some(7) };
+    let params = schema::SubmitTransaction {
+        payment: HexBytes(vec![0]),
+        wait: Some(WaitFor::Snapshotted),
+        timeout_ms: Some(7),
+    };
     match client.call::<SubmitTransaction>(&params).unwrap_err() {
         ClientError::Rpc(error) => {
             assert_eq!((error.kind, error.stage), (ErrorKind::Timeout, Some(schema::Stage::Final)));
@@ -1022,7 +1242,8 @@ async fn client_reads_replies_and_errors() {
     assert!(gone.call::<GetNodeInfo>(&schema::Empty {}).unwrap_err().retryable());
 }
 
-// ---- foreign bytes --------------------------------------------------------------------------------------------------
+// ---- foreign
+// bytes --------------------------------------------------------------------------------------------------
 
 fn json_like() -> impl Strategy<Value = Value> {
     let word = prop_oneof![
@@ -1034,11 +1255,14 @@ fn json_like() -> impl Strategy<Value = Value> {
         proptest::sample::select(METHODS).prop_map(|row| (row.params.example)()),
     ];
     word.prop_recursive(3, 24, 4, |inner| {
-        let key = proptest::sample::select(vec!["jsonrpc", "id", "method", "params", "payment", "address", "x"]);
+        let key = proptest::sample::select(vec![
+            "jsonrpc", "id", "method", "params", "payment", "address", "x",
+        ]);
         prop_oneof![
             proptest::collection::vec(inner.clone(), 0..4).prop_map(Value::Array),
-            proptest::collection::vec((key, inner), 0..5)
-                .prop_map(|pairs| Value::Object(pairs.into_iter().map(|(k, v)| (k.to_owned(), v)).collect())),
+            proptest::collection::vec((key, inner), 0..5).prop_map(|pairs| Value::Object(
+                pairs.into_iter().map(|(k, v)| (k.to_owned(), v)).collect()
+            )),
         ]
     })
 }
@@ -1055,7 +1279,8 @@ fn is_answer(status: u16, body: &str) -> bool {
 
 #[test]
 fn foreign_bytes_never_break_the_endpoint() {
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let (addr, _server) = runtime.block_on(async {
         let (server, _backend) = start(RpcConfig { response_bytes_max: 64 << 20, ..patient() });
         (server.local_addr(), server)
@@ -1066,12 +1291,15 @@ fn foreign_bytes_never_break_the_endpoint() {
         json_like().prop_map(|value| value.to_string().into_bytes()),
         json_like().prop_map(|params| {
             let method = "smt_submitTransactions";
-            json!({"jsonrpc": "2.0", "id": 0, "method": method, "params": params}).to_string().into_bytes()
+            json!({"jsonrpc": "2.0", "id": 0, "method": method, "params": params})
+                .to_string()
+                .into_bytes()
         }),
     ];
     // A fixed seed: a failure repeats, and prints the smallest body that fails.
     let random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
-    let config = ProptestConfig { cases: 600, failure_persistence: None, ..ProptestConfig::default() };
+    let config =
+        ProptestConfig { cases: 600, failure_persistence: None, ..ProptestConfig::default() };
     let mut runner = TestRunner::new_with_rng(config, random);
     runner
         .run(&strategy, |body| {

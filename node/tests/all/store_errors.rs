@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use smt_store::{
-    Column, Durability, FORMAT_VERSION, KeyRange, MAX_WRITE_SET_BYTES, Order, Store, StoreContext, StoreError, WriteSet,
+    Column, Durability, FORMAT_VERSION, KeyRange, MAX_WRITE_SET_BYTES, Order, Store, StoreContext,
+    StoreError, WriteSet,
 };
 
 const IDENTITY: &[u8] = b"genesis and replica";
@@ -25,7 +26,11 @@ fn put(store: &Store, n: u32, durability: Durability) {
 }
 
 fn record(n: u32) -> Vec<u8> {
-    (0..200).flat_map(|i: u32| (n ^ i.wrapping_mul(0x9e37_79b1)).wrapping_mul(0x85eb_ca6b).to_le_bytes()).collect()
+    (0..200)
+        .flat_map(|i: u32| {
+            (n ^ i.wrapping_mul(0x9e37_79b1)).wrapping_mul(0x85eb_ca6b).to_le_bytes()
+        })
+        .collect()
 }
 
 fn records(store: &Store) -> Result<usize, StoreError> {
@@ -80,8 +85,9 @@ fn what_is_committed_is_read_back_in_order() {
 fn stores_of_one_context_are_apart_and_outlive_their_handles() {
     let (home, context) = (tempfile::tempdir().unwrap(), context());
     for round in 0..3u8 {
-        let stores: Vec<Store> =
-            (0..9u8).map(|n| Store::open(&home.path().join(n.to_string()), &context, &[n]).unwrap()).collect();
+        let stores: Vec<Store> = (0..9u8)
+            .map(|n| Store::open(&home.path().join(n.to_string()), &context, &[n]).unwrap())
+            .collect();
         for (n, store) in stores.iter().enumerate() {
             let found = store.get(Column::Meta, b"who").unwrap();
             assert_eq!(found, round.checked_sub(1).map(|before| vec![n as u8, before]));
@@ -101,11 +107,19 @@ fn a_second_handle_is_refused_and_the_holder_named() {
     let own = std::process::id();
     assert!(matches!(&error, StoreError::Locked { pid: Some(pid), .. } if *pid == own));
     let text = error.to_string();
-    assert!(text.contains(&own.to_string()) && text.contains(dir.path().to_str().unwrap()), "{text}");
+    assert!(
+        text.contains(&own.to_string()) && text.contains(dir.path().to_str().unwrap()),
+        "{text}"
+    );
     // Another process.
     let child = || {
         let output = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "store_errors::child_process_opens_a_store", "--include-ignored", "--nocapture"])
+            .args([
+                "--exact",
+                "store_errors::child_process_opens_a_store",
+                "--include-ignored",
+                "--nocapture",
+            ])
             .env("STORE_DIR", dir.path())
             .output()
             .unwrap();
@@ -140,7 +154,9 @@ fn a_newer_format_is_refused_with_both_numbers() {
     // A later format may say anything behind its number.
     fs::write(&path, "smt-node store\nversion 999\nsomething else\n").unwrap();
     let error = open(dir.path()).unwrap_err();
-    let named = format!("version 999, but this release reads version {FORMAT_VERSION}: install a newer release");
+    let named = format!(
+        "version 999, but this release reads version {FORMAT_VERSION}: install a newer release"
+    );
     assert!(error.to_string().contains(&named), "{error}");
     fs::write(&path, text.replace(&format!("version {FORMAT_VERSION}"), "version 1")).unwrap();
     let error = open(dir.path()).unwrap_err();
@@ -193,7 +209,8 @@ fn files(dir: &Path, holds: &str) -> Vec<PathBuf> {
     files
 }
 
-/// Opens a copy of the store with `damage` done to one file. Either everything is there or an error says that it is not.
+/// Opens a copy of the store with `damage` done to one file. Either everything is there or an error
+/// says that it is not.
 fn check_damage(
     original: &Path,
     records_in: usize,
@@ -209,7 +226,12 @@ fn check_damage(
     fs::write(&path, &bytes).unwrap();
     match open(home.path()).and_then(|store| records(&store)) {
         Ok(found) => {
-            assert_eq!(found, records_in, "{damage} in {}: records lost in silence", file.display());
+            assert_eq!(
+                found,
+                records_in,
+                "{damage} in {}: records lost in silence",
+                file.display()
+            );
             false
         }
         Err(StoreError::Corrupt { dir, operation, detail }) => {
@@ -311,7 +333,9 @@ fn damage_to_a_file_of_large_values_is_corrupt() {
     }
     let all = |dir: &Path| -> Result<(), StoreError> {
         let store = open(dir)?;
-        (0..3u8).try_for_each(|n| store.get(Column::Batch, &[n]).map(|value| assert_eq!(value, Some(large(n)))))
+        (0..3u8).try_for_each(|n| {
+            store.get(Column::Batch, &[n]).map(|value| assert_eq!(value, Some(large(n))))
+        })
     };
     all(home.path()).unwrap();
     let blobs = files(home.path(), ".blob");

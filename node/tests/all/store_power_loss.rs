@@ -21,7 +21,8 @@ fn open(dir: &Path) -> Store {
     Store::open(dir, &context(), IDENTITY).unwrap()
 }
 
-/// Steps of a 64-bit linear congruential generator: reproducible, good enough to choose sizes and moments.
+/// Steps of a 64-bit linear congruential generator: reproducible, good enough to choose sizes and
+/// moments.
 fn draw(seed: u64) -> u64 {
     let x = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
     (x ^ (x >> 29)).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 16
@@ -44,8 +45,10 @@ fn set(n: u64) -> WriteSet {
 
 /// The last record; every one of the kept ones before it is there, byte for byte, and nothing else.
 fn last(store: &Store) -> u64 {
-    let last =
-        store.get(Column::Meta, b"last").unwrap().map_or(0, |bytes| u64::from_be_bytes(bytes.try_into().unwrap()));
+    let last = store
+        .get(Column::Meta, b"last")
+        .unwrap()
+        .map_or(0, |bytes| u64::from_be_bytes(bytes.try_into().unwrap()));
     let mut expected = last.saturating_sub(KEPT);
     store
         .visit(Column::Batch, &KeyRange::all(), Order::Ascending, |key, found| {
@@ -69,13 +72,17 @@ fn ack(n: u64) {
 #[test]
 #[ignore = "started by the other tests as a process of its own"]
 fn child_process_writes_to_a_store() {
-    let (Ok(role), Some(dir)) = (std::env::var("STORE_CHILD"), std::env::var_os("STORE_DIR")) else {
+    let (Ok(role), Some(dir)) = (std::env::var("STORE_CHILD"), std::env::var_os("STORE_DIR"))
+    else {
         return;
     };
     let dir = Path::new(&dir);
     let store = open(dir);
-    let first =
-        store.get(Column::Meta, b"last").unwrap().map_or(0, |bytes| u64::from_be_bytes(bytes.try_into().unwrap())) + 1;
+    let first = store
+        .get(Column::Meta, b"last")
+        .unwrap()
+        .map_or(0, |bytes| u64::from_be_bytes(bytes.try_into().unwrap()))
+        + 1;
     match role.as_str() {
         // Every third commit on average is only buffered, and vouched for by the next synced one.
         "honest" => {
@@ -136,7 +143,12 @@ fn failing(store: &Store, first: u64) {
 fn spawn(disk: &Disk, role: &str, kill_at: Option<u64>) -> Child {
     let mut command = Command::new(std::env::current_exe().unwrap());
     command
-        .args(["--exact", "store_power_loss::child_process_writes_to_a_store", "--include-ignored", "--nocapture"])
+        .args([
+            "--exact",
+            "store_power_loss::child_process_writes_to_a_store",
+            "--include-ignored",
+            "--nocapture",
+        ])
         .env("STORE_CHILD", role)
         .env("STORE_DIR", disk.dir())
         .env("STORE_FAIL", disk.fail_flag())
@@ -148,7 +160,8 @@ fn spawn(disk: &Disk, role: &str, kill_at: Option<u64>) -> Child {
     command.spawn().unwrap()
 }
 
-/// Kills the process at the moment it has said `acks` times that a commit is durable, and returns the last one it said so of.
+/// Kills the process at the moment it has said `acks` times that a commit is durable, and returns
+/// the last one it said so of.
 fn kill_after(mut child: Child, acks: u64) -> u64 {
     let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
     let (mut seen, mut last) = (0, 0);
@@ -200,7 +213,8 @@ fn a_synced_empty_set_is_a_barrier() {
     assert_eq!(last(&open(&disk.dir())), 9);
 }
 
-/// Loses power in the first sync, the second, … of a process, until one gets through; before that, `runs` of it went well.
+/// Loses power in the first sync, the second, … of a process, until one gets through; before that,
+/// `runs` of it went well.
 fn lose_power_in_every_sync(runs: u64) {
     for kill_at in 1.. {
         let disk = Disk::new();

@@ -1,9 +1,12 @@
-//! Runs the pages "Found a testnet", "Join a testnet" and "Measure a network's capacity", each person in a shell and a home folder of their own.
+//! Runs the pages "Found a testnet", "Join a testnet" and "Measure a network's capacity", each
+//! person in a shell and a home folder of their own.
 //!
-//! `who$ command` is a command of that founder, or of `each`, and `$ command` one of the stranger. A block of `toml` is the coordinator's file.
+//! `who$ command` is a command of that founder, or of `each`, and `$ command` one of the stranger.
+//! A block of `toml` is the coordinator's file.
 //!
-//! A real key for proofs and a real proof take minutes. So in place of `zk setup` the test writes a key whose secrets it knows, and makes
-//! the proof with them. The nodes and the light client verify it like any other.
+//! A real key for proofs and a real proof take minutes. So in place of `zk setup` the test writes a
+//! key whose secrets it knows, and makes the proof with them. The nodes and the light client verify
+//! it like any other.
 
 use crate::support::net::{self, Endpoint, LONG, PROGRAM, eventually, node, reserve_ports, turn};
 use crate::support::prover::Prover;
@@ -45,16 +48,24 @@ impl Person {
         smt_fixtures::prepare_compiler();
         let (home, program) = (tempfile::tempdir().unwrap(), Path::new(PROGRAM));
         let mut bash = Command::new("bash");
-        for (variable, _) in env::vars().filter(|(name, _)| name.starts_with("SMT_") || name.starts_with("XDG_")) {
+        for (variable, _) in
+            env::vars().filter(|(name, _)| name.starts_with("SMT_") || name.starts_with("XDG_"))
+        {
             bash.env_remove(variable);
         }
         // The tools stay where they are, and share compiled libraries with the other guides.
         for (variable, folder) in [("CARGO_HOME", ".cargo"), ("RUSTUP_HOME", ".rustup")] {
-            bash.env(variable, env::var_os(variable).map_or(env::home_dir().unwrap().join(folder), PathBuf::from));
+            bash.env(
+                variable,
+                env::var_os(variable).map_or(env::home_dir().unwrap().join(folder), PathBuf::from),
+            );
         }
         bash.env("CARGO_TARGET_DIR", program.ancestors().nth(2).unwrap().join("guide"))
             .env("CARGO_NET_OFFLINE", "true");
-        bash.env("PATH", format!("{}:{}", program.parent().unwrap().display(), env::var("PATH").unwrap()));
+        bash.env(
+            "PATH",
+            format!("{}:{}", program.parent().unwrap().display(), env::var("PATH").unwrap()),
+        );
         bash.env("HOME", home.path()).env("name", name).current_dir(&home);
         let bash = bash.stdin(Stdio::piped()).process_group(0).spawn().unwrap();
         let mut person = Person { name, bash, home, commands: 0 };
@@ -75,8 +86,16 @@ impl Person {
         self.commands += 1;
         let number = self.commands;
         let input = self.bash.stdin.as_mut().unwrap();
-        writeln!(input, "{{ {command}\n}} </dev/null >>~/{number}.out 2>&1; echo $? >~/{number}.code").unwrap();
-        let read = || fs::read_to_string(self.path(&format!("{number}.code"))).ok().filter(|code| !code.is_empty());
+        writeln!(
+            input,
+            "{{ {command}\n}} </dev/null >>~/{number}.out 2>&1; echo $? >~/{number}.code"
+        )
+        .unwrap();
+        let read = || {
+            fs::read_to_string(self.path(&format!("{number}.code")))
+                .ok()
+                .filter(|code| !code.is_empty())
+        };
         let code = eventually(command, PATIENCE, || read().ok_or_else(|| self.output(number)));
         let output = self.output(number);
         println!("{}$ {command}\n{output}", self.name);
@@ -108,14 +127,22 @@ impl Drop for Person {
 
 /// The language and the text of each block of code.
 fn blocks(page: &str) -> impl Iterator<Item = (&str, &str)> {
-    assert!(page.lines().count() <= SCREEN, "a page of {} lines does not fit on one screen", page.lines().count());
+    assert!(
+        page.lines().count() <= SCREEN,
+        "a page of {} lines does not fit on one screen",
+        page.lines().count()
+    );
     page.split("```").skip(1).step_by(2).map(|block| block.split_once('\n').unwrap())
 }
 
 /// The word after `label` at the start of a line.
 fn value(output: &str, label: &str) -> String {
     let line = output.lines().find_map(|line| line.strip_prefix(label));
-    line.unwrap_or_else(|| panic!("no {label} in {output}")).split_whitespace().next().unwrap().to_owned()
+    line.unwrap_or_else(|| panic!("no {label} in {output}"))
+        .split_whitespace()
+        .next()
+        .unwrap()
+        .to_owned()
 }
 
 /// Copies a file of one founder to the others.
@@ -142,7 +169,10 @@ fn found(founders: &mut [Person], rpc: &str, trapdoor: Trapdoor) -> String {
             if command.starts_with("smt-node zk setup") {
                 // Its flags have to exist.
                 founders[0].run(&format!("{command} --help"));
-                trapdoor.key().serialize_compressed(fs::File::create(founders[0].path("proof.vk")).unwrap()).unwrap();
+                trapdoor
+                    .key()
+                    .serialize_compressed(fs::File::create(founders[0].path("proof.vk")).unwrap())
+                    .unwrap();
                 continue;
             }
             for index in 0..founders.len() {
@@ -150,9 +180,12 @@ fn found(founders: &mut [Person], rpc: &str, trapdoor: Trapdoor) -> String {
                 if who != "each" && who != founder.name {
                     continue;
                 }
-                let (name, output) = (founder.name, founder.run(&command.replace("0.0.0.0:9500", rpc)));
+                let (name, output) =
+                    (founder.name, founder.run(&command.replace("0.0.0.0:9500", rpc)));
                 match command {
-                    _ if command.contains("genesis operator") => send(founders, index, &format!("{name}.operator")),
+                    _ if command.contains("genesis operator") => {
+                        send(founders, index, &format!("{name}.operator"))
+                    }
                     _ if command.contains("faucet new") => faucet = value(&output, "address"),
                     _ if command.contains("genesis build") => {
                         assert!(!output.contains("WARNING"), "{output}");
@@ -165,21 +198,36 @@ fn found(founders: &mut [Person], rpc: &str, trapdoor: Trapdoor) -> String {
             }
         }
     }
-    assert!(hashes.len() == founders.len() && hashes.iter().all(|hash| *hash == hashes[0]), "{hashes:?}");
+    assert!(
+        hashes.len() == founders.len() && hashes.iter().all(|hash| *hash == hashes[0]),
+        "{hashes:?}"
+    );
     hashes.remove(0)
 }
 
-/// Checks that each of the owner's secrets is in its key file and nowhere else: in no other file or output, of anybody.
+/// Checks that each of the owner's secrets is in its key file and nowhere else: in no other file or
+/// output, of anybody.
 fn check_secrets_stay(owner: &Person, everybody: &[&Person]) {
     let keys = fs::read_dir(owner.path("keys")).unwrap().map(|entry| entry.unwrap().path());
     let genesis = hex::encode(fs::read(owner.path("net/genesis.bin")).unwrap());
     for file in keys.chain(Some(owner.path("faucet.key")).filter(|file| file.exists())) {
         let text = fs::read_to_string(&file).unwrap();
-        let secrets: Vec<&str> =
-            text.split(['"', '\n']).filter(|word| word.len() == 64 && hex::decode(word).is_ok()).collect();
-        assert!(!secrets.is_empty() && secrets.iter().all(|secret| !genesis.contains(secret)), "{}", file.display());
+        let secrets: Vec<&str> = text
+            .split(['"', '\n'])
+            .filter(|word| word.len() == 64 && hex::decode(word).is_ok())
+            .collect();
+        assert!(
+            !secrets.is_empty() && secrets.iter().all(|secret| !genesis.contains(secret)),
+            "{}",
+            file.display()
+        );
         let homes = everybody.iter().map(|person| person.home.path());
-        let found = Command::new("grep").args(["-rlF", &secrets.join("\n")]).args(homes).output().unwrap().stdout;
+        let found = Command::new("grep")
+            .args(["-rlF", &secrets.join("\n")])
+            .args(homes)
+            .output()
+            .unwrap()
+            .stdout;
         assert_eq!(String::from_utf8(found).unwrap().trim_end(), file.to_str().unwrap());
     }
 }
@@ -192,30 +240,40 @@ fn four_operators_found_a_testnet_and_a_stranger_uses_it() {
     let mut founders = ["ada", "bob", "eve", "joe"].map(Person::new);
     let (hash, url) = (found(&mut founders, &rpc, trapdoor), format!("http://{rpc}"));
     let book = AddressBook::read(&founders[0].path("net/network.toml")).unwrap();
-    let replicas: Vec<Endpoint> =
-        book.places.iter().map(|(node, place)| Endpoint::new(*node, format!("http://{}", place.rpc))).collect();
+    let replicas: Vec<Endpoint> = book
+        .places
+        .iter()
+        .map(|(node, place)| Endpoint::new(*node, format!("http://{}", place.rpc)))
+        .collect();
     for url in replicas.iter().map(|replica| replica.client.url()).chain([url.as_str()]) {
         probe::wait_ready(url, LONG).unwrap();
     }
     assert!(replicas.iter().all(|replica| replica.info().unwrap().faucet.is_none()));
 
     let shard = ShardAddress::new(1, 2).unwrap();
-    let friend = net::Person { prefix: Hrp::Test, ..net::Person::new(load_account(1, shard, 0), 1) };
+    let friend =
+        net::Person { prefix: Hrp::Test, ..net::Person::new(load_account(1, shard, 0), 1) };
     let mut stranger = Person::new("stranger");
     stranger.run(&format!("url={url} hash={hash} friend={}", friend.address.to_bech32(Hrp::Test)));
     // Instead of a terminal, and of the usual port.
     stranger.run(
-        "(umask 077; echo 'correct horse battery' >pass); export SMT_PASSPHRASE_FILE=pass SMT_RPC_ADDR=127.0.0.1:0",
+        "(umask 077; echo 'correct horse battery' >pass); export SMT_PASSPHRASE_FILE=pass \
+         SMT_RPC_ADDR=127.0.0.1:0",
     );
-    let commands: Vec<&str> =
-        blocks(JOIN).flat_map(|(_, text)| text.lines()).filter_map(|line| line.strip_prefix("$ ")).collect();
+    let commands: Vec<&str> = blocks(JOIN)
+        .flat_map(|(_, text)| text.lines())
+        .filter_map(|line| line.strip_prefix("$ "))
+        .collect();
     assert!(commands.len() <= 8, "{commands:?}");
     let mut outputs = Vec::new();
     for command in commands {
         if command.contains("light fetch") {
             let prover = Prover::at(&Endpoint::new(node(shard, 0), url.clone())).knowing(trapdoor);
             for (index, replica) in replicas.iter().step_by(4).enumerate() {
-                prover.prove_until(index, replica.snapshot(replica.node.shard, None).unwrap().epoch.0);
+                prover.prove_until(
+                    index,
+                    replica.snapshot(replica.node.shard, None).unwrap().epoch.0,
+                );
             }
             // The proof has to reach the stranger's node.
             eventually(command, LONG, || stranger.try_run(command));
@@ -247,30 +305,41 @@ const SMALLER: [(&str, &str); 4] = [
 #[ignore = "slow: scripts/test networks"]
 fn an_operator_measures_a_testnet_with_two_generators() {
     let _turn = turn();
-    let mut commands = CAPACITY.lines().filter_map(|line| line.split_once("$ ").filter(|(who, _)| !who.contains(' ')));
+    let mut commands = CAPACITY
+        .lines()
+        .filter_map(|line| line.split_once("$ ").filter(|(who, _)| !who.contains(' ')));
     let (_, exempt) = commands.next().unwrap();
     let mut founders = ["ada", "bob", "eve", "joe"].map(Person::new);
     for founder in &mut founders {
-        // As clients of a proxy, the generators would have a rate limit, and this one would allow no run.
-        founder.run("export SMT_RPC_PROXIES=127.0.0.1 SMT_RPC_RATE_PER_S=1; generators=127.0.0.0/28 host=localhost");
+        // As clients of a proxy, the generators would have a rate limit, and this one would allow
+        // no run.
+        founder.run(
+            "export SMT_RPC_PROXIES=127.0.0.1 SMT_RPC_RATE_PER_S=1; generators=127.0.0.0/28 \
+             host=localhost",
+        );
         founder.run(exempt);
     }
     let rpc = format!("127.0.0.1:{}", reserve_ports(1));
     let hash = found(&mut founders, &rpc, of_coordinator());
     let book = AddressBook::read(&founders[0].path("net/network.toml")).unwrap();
     let listed = book.places.iter().filter(|(node, _)| node.replica.0 >= 2);
-    let replicas: Vec<String> = listed.map(|(_, place)| format!("http://localhost:{}", place.rpc.port())).collect();
+    let replicas: Vec<String> =
+        listed.map(|(_, place)| format!("http://localhost:{}", place.rpc.port())).collect();
     let url = format!("http://{rpc}");
     replicas.iter().chain([&url]).for_each(|url| probe::wait_ready(url, LONG).unwrap());
 
     let [mut one, mut two] = ["one", "two"].map(Person::new);
     for machine in [&mut one, &mut two] {
         machine.run(&format!("url={url} hash={hash} replicas='{}'", replicas.join(" ")));
-        machine.run("(umask 077; echo 'correct horse battery' >pass); export SMT_PASSPHRASE_FILE=pass");
+        machine.run(
+            "(umask 077; echo 'correct horse battery' >pass); export SMT_PASSPHRASE_FILE=pass",
+        );
     }
     let mut outputs = String::new();
     for (who, command) in commands {
-        let command = SMALLER.iter().fold(command.to_owned(), |command, (from, to)| command.replace(from, to));
+        let command = SMALLER
+            .iter()
+            .fold(command.to_owned(), |command, (from, to)| command.replace(from, to));
         if command.contains("--part 1/2") {
             fs::copy(one.path("load.key"), two.path("load.key")).unwrap();
             one.run(&format!("{command} &"));
@@ -282,16 +351,28 @@ fn an_operator_measures_a_testnet_with_two_generators() {
             fs::copy(two.path("2.json"), one.path("2.json")).unwrap();
         }
     }
-    assert!(outputs.contains("180 of 180 accounts need money") && outputs.contains("90 of 90 accounts need money"));
-    assert!(!outputs.contains("rate_limited") && !outputs.contains("returned 0 ") && one.path("report.html").exists());
+    assert!(
+        outputs.contains("180 of 180 accounts need money")
+            && outputs.contains("90 of 90 accounts need money")
+    );
+    assert!(
+        !outputs.contains("rate_limited")
+            && !outputs.contains("returned 0 ")
+            && one.path("report.html").exists()
+    );
 
-    let mut code_of = |flags: &str| value(&one.run(&format!("smt-bench merge {flags}; echo exit: $?")), "exit:");
+    let mut code_of =
+        |flags: &str| value(&one.run(&format!("smt-bench merge {flags}; echo exit: $?")), "exit:");
     assert_eq!(code_of("1.json 2.json --json all.json"), "0");
     assert_eq!(code_of("1.json 2.json --require 'rate>=1000'"), "99");
     assert_eq!(code_of("1.json 2.json --require 'p99<0.01'"), "99");
     assert_eq!([code_of("1.json"), code_of("1.json 1.json")], ["1", "1"]);
-    let all: serde_json::Value = serde_json::from_slice(&fs::read(one.path("all.json")).unwrap()).unwrap();
+    let all: serde_json::Value =
+        serde_json::from_slice(&fs::read(one.path("all.json")).unwrap()).unwrap();
     // Ten payments a second for 20 seconds in each of three shards.
-    assert!(all["counts"]["final"] == 600 && all["latency_ms"]["certified"]["count"] == 600, "{all}");
+    assert!(
+        all["counts"]["final"] == 600 && all["latency_ms"]["certified"]["count"] == 600,
+        "{all}"
+    );
     assert_eq!(all["checks"]["balances"]["verdict"], "pass");
 }

@@ -20,7 +20,11 @@ fn takes_a_payment(line: &serde_json::Value, seq: u64) -> Duration {
     let net = Process::net(line);
     let shards = net.shards();
     let payer = net.person(shards[0], 0);
-    let payee = if shards.len() == 1 { net.person(shards[0], 1) } else { net.person(*shards.last().unwrap(), 0) };
+    let payee = if shards.len() == 1 {
+        net.person(shards[0], 1)
+    } else {
+        net.person(*shards.last().unwrap(), 0)
+    };
     let signed = net.sign(payer, seq, payee, 5);
     let begin = Instant::now();
     let last = net.endpoints.last().unwrap();
@@ -126,8 +130,11 @@ fn a_state_directory_belongs_to_one_process_and_one_shape() {
 fn large_network_of_each_shape_takes_payments_and_folds_one_cut() {
     let _turn = turn();
     // The first has 81 replicas, each of which checks 27 headers an epoch.
-    for (shards, replicas, epoch_ms) in [("27", "3", "6000"), ("1", "9", "1000"), ("3", "9", "1000")] {
-        let shape = ["--rpc-port", "0", "--shards", shards, "--replicas", replicas, "--epoch-ms", epoch_ms];
+    for (shards, replicas, epoch_ms) in
+        [("27", "3", "6000"), ("1", "9", "1000"), ("3", "9", "1000")]
+    {
+        let shape =
+            ["--rpc-port", "0", "--shards", shards, "--replicas", replicas, "--epoch-ms", epoch_ms];
         let mut process = Process::start(&shape, |_| {});
         let line = process.ready();
         let up = process.started.elapsed();
@@ -135,7 +142,8 @@ fn large_network_of_each_shape_takes_payments_and_folds_one_cut() {
         Process::net(&line).check_hierarchy();
         let stopped = process.stop(Signal::INT);
         println!(
-            "{shards} shards × {replicas} replicas: ready after {} ms, a payment across them final in {} ms, stopped in {} ms",
+            "{shards} shards × {replicas} replicas: ready after {} ms, a payment across them \
+             final in {} ms, stopped in {} ms",
             up.as_millis(),
             took.as_millis(),
             stopped.as_millis()

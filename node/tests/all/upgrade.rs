@@ -1,6 +1,7 @@
 //! Runs the upgrade of `docs/operate/upgrades.md`, on real processes under load.
 //!
-//! The test takes the place of systemd: it starts each replica with the unit's command and the replica's environment file.
+//! The test takes the place of systemd: it starts each replica with the unit's command and the
+//! replica's environment file.
 
 use crate::support::join::{Home, Network, Running};
 use crate::support::load::Load;
@@ -69,7 +70,10 @@ fn upgrade(root: &Path, network: &mut Network) -> Vec<Duration> {
     // The commands wait for a replica without a limit.
     let mut shell = Command::new("timeout");
     shell.arg((5 * LONG).as_secs().to_string());
-    shell.args(["bash", "-ec", &format!("{SYSTEMCTL}\n{commands}")]).env("PATH", path).current_dir(archive);
+    shell
+        .args(["bash", "-ec", &format!("{SYSTEMCTL}\n{commands}")])
+        .env("PATH", path)
+        .current_dir(archive);
     let mut shell = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
     let mut done = shell.stdin.take().unwrap();
     let nodes: Vec<NodeId> = network.running.keys().copied().collect();
@@ -85,7 +89,10 @@ fn upgrade(root: &Path, network: &mut Network) -> Vec<Duration> {
             );
         }
         let Some(order) = line.strip_prefix("systemctl ") else { continue };
-        let index = nodes.iter().position(|node| order == format!("restart smt-node@{}", name(node))).unwrap();
+        let index = nodes
+            .iter()
+            .position(|node| order == format!("restart smt-node@{}", name(node)))
+            .unwrap();
         if restarts.len() == nodes.len() {
             // After the first round the operator can still go back.
             wait_all_speak(network, PROTOCOL_VERSION_MIN);
@@ -122,10 +129,13 @@ fn upgrade_under_load(times: Times) {
     fs::rename(home.path("net"), below(root, "/etc/smt")).unwrap();
     fs::create_dir_all(&bin).unwrap();
     // In place of the previous release: this one, limited to its oldest wire version.
-    let previous = format!("#!/bin/sh\nexec {PROGRAM} \"$@\" --wire-version-max {PROTOCOL_VERSION_MIN}\n");
+    let previous =
+        format!("#!/bin/sh\nexec {PROGRAM} \"$@\" --wire-version-max {PROTOCOL_VERSION_MIN}\n");
     fs::write(root.join("previous"), previous).unwrap();
-    // Not written by this process: a child of another test might inherit the open file and keep it from running.
-    output(Command::new("install").arg(root.join("previous")).arg(format!("{bin}/smt-node"))).unwrap();
+    // Not written by this process: a child of another test might inherit the open file and keep it
+    // from running.
+    output(Command::new("install").arg(root.join("previous")).arg(format!("{bin}/smt-node")))
+        .unwrap();
     for node in home.nodes() {
         let state = below(root, &format!("/var/lib/smt/{}", name(node)));
         output(home.command("init --first-start --state").arg(state)).unwrap();
@@ -149,7 +159,10 @@ fn upgrade_under_load(times: Times) {
     moments.sort();
     let pause = moments.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap();
     let restart = *restarts.iter().max().unwrap();
-    println!("{} payments; longest pause {pause:?}, longest restart {restart:?} of {restarts:?}", load.finals());
+    println!(
+        "{} payments; longest pause {pause:?}, longest restart {restart:?} of {restarts:?}",
+        load.finals()
+    );
     times.check("the longest pause of payments", pause, restart + MARGIN);
 
     load.check_kept(&net, 10);

@@ -1,5 +1,6 @@
-//! Networks of value with a key for proofs: it is in their genesis, clients can get it, and keys that permit forgery
-//! are refused. The tests make proofs with the key's secrets, which no real ceremony reveals.
+//! Networks of value with a key for proofs: it is in their genesis, clients can get it, and keys
+//! that permit forgery are refused. The tests make proofs with the key's secrets, which no real
+//! ceremony reveals.
 
 use crate::support::join::{Home, Network};
 use crate::support::net::{run, turn};
@@ -27,7 +28,10 @@ fn keys_of(step: &[u8], join: &[u8]) -> Box<VerifyingKeys> {
 
 /// A network of value with this key: that of a development network, for the rest.
 fn genesis(key: Box<VerifyingKeys>, shards: u16) -> Genesis {
-    Genesis { purpose: Purpose::Proven(key), ..smt_genesis::Shape::new(shards, 3, 7, 1000).genesis() }
+    Genesis {
+        purpose: Purpose::Proven(key),
+        ..smt_genesis::Shape::new(shards, 3, 7, 1000).genesis()
+    }
 }
 
 /// Its genesis, "proven" with the key's secrets.
@@ -35,15 +39,21 @@ fn proven(genesis: &Genesis, trapdoor: Trapdoor) -> ProofFile {
     let committees = genesis.check().unwrap();
     let state = GenesisState::build(genesis, &committees).unwrap();
     let keys = *LightKey::of(genesis).unwrap().unwrap().hash.as_bytes();
-    let (global_root, padding) = (*state.global_root.as_bytes(), smt_verify::padding(genesis.level, 3));
-    let opening = Opening { network: genesis.network.0, file: genesis.file_digest().0, global_root, padding };
+    let (global_root, padding) =
+        (*state.global_root.as_bytes(), smt_verify::padding(genesis.level, 3));
+    let opening =
+        Opening { network: genesis.network.0, file: genesis.file_digest().0, global_root, padding };
     let genesis = genesis_hash(genesis).unwrap().0;
-    let state = State { keys, genesis, global_root, supply: state.supply.0, epochs: 0, oldest_us: 0 };
+    let state =
+        State { keys, genesis, global_root, supply: state.supply.0, epochs: 0, oldest_us: 0 };
     proven_by(ProofFile { state, proof: [0; PROOF_BYTES], opening }, trapdoor)
 }
 
 fn proven_by(mut file: ProofFile, trapdoor: Trapdoor) -> ProofFile {
-    trapdoor.prove(file.claim().unwrap(), 1).serialize_compressed(file.proof.as_mut_slice()).unwrap();
+    trapdoor
+        .prove(file.claim().unwrap(), 1)
+        .serialize_compressed(file.proof.as_mut_slice())
+        .unwrap();
     file
 }
 
@@ -75,16 +85,27 @@ fn a_light_client_takes_the_key_that_the_genesis_hash_names() {
         file.to_str().unwrap().to_owned()
     };
     let [bundle, forged] = [file("bundle", &bundle), file("forged", &forged)];
-    let [key, forged_key] = [file("light.key", &key.bytes.concat()), file("forged.key", &forged_key.bytes.concat())];
+    let [key, forged_key] =
+        [file("light.key", &key.bytes.concat()), file("forged.key", &forged_key.bytes.concat())];
     let hash = hash.to_hex();
-    let verify = |file: &str, more: &[&str]| run(&[&["light", "verify", file, "--genesis", &hash], more].concat());
+    let verify = |file: &str, more: &[&str]| {
+        run(&[&["light", "verify", file, "--genesis", &hash], more].concat())
+    };
     assert!(verify(&bundle, &["--key", &key]).status.success());
     // A named network supplies the hash and the key.
     let (wallet, genesis) = (folder.path().join("wallet"), file("genesis", &genesis.to_bytes()));
-    let named = |words: &[&str]| run(&[words, &["--wallet-dir", wallet.to_str().unwrap()]].concat()).status.code();
+    let named = |words: &[&str]| {
+        run(&[words, &["--wallet-dir", wallet.to_str().unwrap()]].concat()).status.code()
+    };
     assert_eq!(named(&["light", "verify", &bundle]), Some(2));
-    assert_eq!(named(&["network", "add", "real", "--genesis", &genesis, "--genesis-hash", &hash]), Some(0));
-    assert_eq!([&bundle, &forged].map(|file| named(&["light", "verify", file])), [Some(0), Some(1)]);
+    assert_eq!(
+        named(&["network", "add", "real", "--genesis", &genesis, "--genesis-hash", &hash]),
+        Some(0)
+    );
+    assert_eq!(
+        [&bundle, &forged].map(|file| named(&["light", "verify", file])),
+        [Some(0), Some(1)]
+    );
     for (file, more, why) in [
         (&bundle, ["--development", "--json"], "another verifying key"),
         (&bundle, ["--key", &forged_key], "another verifying key"),
@@ -97,12 +118,14 @@ fn a_light_client_takes_the_key_that_the_genesis_hash_names() {
     }
 }
 
-/// Built-in keys have no secrets: a file that they verify says nothing, unless its reader knows that the network is one for development.
+/// Built-in keys have no secrets: a file that they verify says nothing, unless its reader knows
+/// that the network is one for development.
 #[test]
 fn built_in_keys_are_taken_by_the_users_word_alone_and_said_to_be_worth_nothing() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vectors/genesis.bundle");
     let genesis = hex::encode(&fs::read(file).unwrap()[33..65]);
-    let verify = |more: &[&str]| run(&[&["light", "verify", file, "--genesis", &genesis], more].concat());
+    let verify =
+        |more: &[&str]| run(&[&["light", "verify", file, "--genesis", &genesis], more].concat());
     assert_eq!(verify(&[]).status.code(), Some(2));
     let taken = verify(&["--development"]);
     let text = String::from_utf8_lossy(&taken.stdout).into_owned();
@@ -131,11 +154,17 @@ fn a_network_of_value_refuses_keys_that_everybody_can_forge_under() {
 #[test]
 fn a_network_has_a_key_for_join_exactly_if_it_needs_one() {
     let [step, join] = [1, 2].map(|seed| Trapdoor::new(seed).bytes());
-    let own = |level, replicas, step: &[u8], join: &[u8]| NetworkKey::own(level, replicas, &keys_of(step, join));
-    for (replicas, span, shards, name) in [(3, 3, 27, "step-3-3-2"), (4, 2, 9, "step-2-4-3"), (9, 2, 9, "step-2-9-7")] {
+    let own = |level, replicas, step: &[u8], join: &[u8]| {
+        NetworkKey::own(level, replicas, &keys_of(step, join))
+    };
+    for (replicas, span, shards, name) in
+        [(3, 3, 27, "step-3-3-2"), (4, 2, 9, "step-2-4-3"), (9, 2, 9, "step-2-9-7")]
+    {
         assert_eq!(own(span, replicas, &step, &join), Err(NetworkKeyError::NeedlessJoin(shards)));
         assert_eq!(own(span + 1, replicas, &step, &[]), Err(NetworkKeyError::NoJoin(shards)));
-        for (level, names) in [(0, &[name][..]), (span, &[name]), (span + 1, &[name, "join"]), (8, &[name, "join"])] {
+        for (level, names) in
+            [(0, &[name][..]), (span, &[name]), (span + 1, &[name, "join"]), (8, &[name, "join"])]
+        {
             let key = NetworkKey::development(level, replicas).unwrap();
             assert_eq!(key.circuits().map(|circuit| circuit.name).collect::<Vec<_>>(), names);
             let top = smt_verify::top_circuit(key.keys.hash().as_bytes()).unwrap().name;
@@ -145,7 +174,9 @@ fn a_network_has_a_key_for_join_exactly_if_it_needs_one() {
     assert_eq!(own(4, 3, &step, &step), Err(NetworkKeyError::SameKey));
     // The weaker key decides whom a reader trusts.
     let (alone, public) = (of_coordinator().bytes(), smt_verify::JOIN.key.to_vec());
-    for (weak, trust) in [(alone, Ok(Trust::Coordinator)), (public, Err(NetworkKeyError::Development))] {
+    for (weak, trust) in
+        [(alone, Ok(Trust::Coordinator)), (public, Err(NetworkKeyError::Development))]
+    {
         assert_eq!(own(4, 3, &step, &weak).map(|key| key.trust()), trust);
         assert_eq!(own(4, 3, &weak, &join).map(|key| key.trust()), trust);
     }
@@ -161,13 +192,17 @@ fn a_proof_of_81_shards_is_verified_and_exported_under_the_key_of_join() {
     let accepts = |command: [&str; 3], file: ProofFile, keys: &[Trapdoor]| {
         fs::write(path("proof"), file.to_bytes()).unwrap();
         fs::write(path("key"), keys.iter().flat_map(Trapdoor::bytes).collect::<Vec<u8>>()).unwrap();
-        run(&[&["light"][..], &command, &[&path("proof"), "--key", &path("key")]].concat()).status.success()
+        run(&[&["light"][..], &command, &[&path("proof"), "--key", &path("key")]].concat())
+            .status
+            .success()
     };
     let out = path("out");
     let (verify, export) = (["verify", "--genesis", &hash], ["export", "--out", &out]);
     assert!(accepts(verify, file, &[step, join]) && accepts(export, file, &[step, join]));
     assert!(
-        fs::read_to_string(path("out/verification_key.json")).unwrap().contains(&join.key().alpha_g1.x.to_string())
+        fs::read_to_string(path("out/verification_key.json"))
+            .unwrap()
+            .contains(&join.key().alpha_g1.x.to_string())
     );
     assert!(!accepts(verify, proven_by(file, step), &[step, join]));
     for keys in [&[step][..], &[join], &[join, step], &[other, join], &[step, other]] {
@@ -197,19 +232,25 @@ fn a_coordinators_key_is_for_test_networks_and_readers_are_told() {
     assert_eq!(NetworkKey::of(&test(Some(development))), Err(NetworkKeyError::Development));
 
     let folder = tempfile::tempdir().unwrap();
-    let [file, key] = ["proof", "light.key"].map(|name| folder.path().join(name).to_str().unwrap().to_owned());
+    let [file, key] =
+        ["proof", "light.key"].map(|name| folder.path().join(name).to_str().unwrap().to_owned());
     for (trapdoor, trust) in [(trapdoor, Trust::Coordinator), (Trapdoor::new(1), Trust::Ceremony)] {
         let genesis = test(Some(key_of(trapdoor)));
         fs::write(&file, proven(&genesis, trapdoor).to_bytes()).unwrap();
         fs::write(&key, trapdoor.bytes()).unwrap();
         let hash = genesis_hash(&genesis).unwrap().to_hex();
         let verify = |more: &[&str]| {
-            let output = run(&[&["light", "verify", &file, "--genesis", &hash, "--key", &key], more].concat());
+            let output =
+                run(&[&["light", "verify", &file, "--genesis", &hash, "--key", &key], more]
+                    .concat());
             String::from_utf8(output.stdout).unwrap()
         };
         assert!(verify(&[]).trim_end().ends_with(&trust.to_string()), "{}", verify(&[]));
         let json: serde_json::Value = serde_json::from_str(&verify(&["--json"])).unwrap();
-        assert_eq!((json["trust"].as_str(), json["forgeable"].as_bool()), (Some(trust.as_str()), Some(false)));
+        assert_eq!(
+            (json["trust"].as_str(), json["forgeable"].as_bool()),
+            (Some(trust.as_str()), Some(false))
+        );
     }
 }
 
@@ -242,26 +283,38 @@ fn a_network_is_made_for_a_key() {
     fs::write(path("key"), key.concat()).unwrap();
     fs::write(path("development"), &DEVELOPMENT[..VERIFYING_KEY_BYTES]).unwrap();
     fs::write(path("long"), DEVELOPMENT).unwrap();
-    let address = smt_genesis::load_account(77, smt_types::ShardAddress::ROOT, 0).public().address();
-    let account = format!("[accounts]\n{} = 1000", address.to_bech32(smt_types::address::Hrp::Main));
-    let make = |key: &str| home.describe(&format!("verifying_key = {key:?}\n{account}")).output().unwrap();
-    for (file, word) in [("development", "anybody can forge"), ("long", "longer than 296"), ("missing", "missing")] {
+    let address =
+        smt_genesis::load_account(77, smt_types::ShardAddress::ROOT, 0).public().address();
+    let account =
+        format!("[accounts]\n{} = 1000", address.to_bech32(smt_types::address::Hrp::Main));
+    let make =
+        |key: &str| home.describe(&format!("verifying_key = {key:?}\n{account}")).output().unwrap();
+    for (file, word) in
+        [("development", "anybody can forge"), ("long", "longer than 296"), ("missing", "missing")]
+    {
         let refused = make(file);
         let text = String::from_utf8_lossy(&refused.stderr).into_owned();
         assert!(!refused.status.success() && text.contains(word), "{file}: {text}");
         assert!(!path("net").exists(), "{file}");
     }
-    let both =
-        home.describe(&format!("verifying_key = \"key\"\njoin_verifying_key = \"key\"\n{account}")).output().unwrap();
-    assert!(String::from_utf8_lossy(&both.stderr).contains("remove join_verifying_key"), "{both:?}");
+    let both = home
+        .describe(&format!("verifying_key = \"key\"\njoin_verifying_key = \"key\"\n{account}"))
+        .output()
+        .unwrap();
+    assert!(
+        String::from_utf8_lossy(&both.stderr).contains("remove join_verifying_key"),
+        "{both:?}"
+    );
     let made = make("key");
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
-    let genesis = Genesis::from_bytes(&fs::read(path("net/genesis.bin")).unwrap(), 1 << 20).unwrap();
+    let genesis =
+        Genesis::from_bytes(&fs::read(path("net/genesis.bin")).unwrap(), 1 << 20).unwrap();
     assert_eq!(fs::read(path("net/light.key")).unwrap(), key.concat());
     assert_eq!(genesis.purpose, Purpose::Proven(key));
 }
 
-/// Every new client asks for the genesis, so the node must not check the network's own key for each.
+/// Every new client asks for the genesis, so the node must not check the network's own key for
+/// each.
 #[test]
 #[ignore = "asserts a time: scripts/test release"]
 fn timed_a_genesis_with_a_key_is_cheap_to_serve() {

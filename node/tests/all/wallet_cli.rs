@@ -60,7 +60,9 @@ impl Home {
                 command.common.rpc.get_or_insert_with(|| self.url.clone());
                 commands::run(command, smt_node::object::create_pool)
             }
-            Program::Receipt(ReceiptCommand { action: ReceiptAction::Verify(mut flags), .. }) => {
+            Program::Receipt(ReceiptCommand {
+                action: ReceiptAction::Verify(mut flags), ..
+            }) => {
                 flags.choice.wallet_dir = Some(wallet.into());
                 commands::verify(&flags)
             }
@@ -102,13 +104,21 @@ fn key_goes_in_pays_and_its_receipt_verifies_offline() {
     let kept = home.json("wallet import --name rich --key-file @key --passphrase-file @passphrase");
     assert_eq!(kept["address"], own().as_str());
     assert_eq!(home.json("wallet list")["keys"].as_array().unwrap().len(), 2);
-    assert!(home.json("wallet list --kind value")["keys"][1]["address"].as_str().unwrap().starts_with("smt1"));
+    assert!(
+        home.json("wallet list --kind value")["keys"][1]["address"]
+            .as_str()
+            .unwrap()
+            .starts_with("smt1")
+    );
 
     let balances = home.json("wallet balance");
     assert_eq!(balances["accounts"][0]["known"], false);
     assert_eq!(balances["accounts"][1]["balance"], "1000");
 
-    let send = format!("wallet send --from rich --passphrase-file @passphrase --to {} --amount 5 --memo hi", payee());
+    let send = format!(
+        "wallet send --from rich --passphrase-file @passphrase --to {} --amount 5 --memo hi",
+        payee()
+    );
     let paid = home.json(&send);
     assert_eq!((paid["stage"].as_str(), paid["paid"].as_bool()), (Some("final"), Some(true)));
     assert_eq!((paid["seq"].as_str(), paid["memo"].as_str()), (Some("0"), Some("6869")));
@@ -147,7 +157,8 @@ fn offline_signing_and_submitting_apart() {
     let home = Home::new();
     let sign = |amount: u64| {
         format!(
-            "wallet sign --key-file @key --to {} --amount {amount} --network-id 2147483655 --seq 0 --out @paper-{amount}",
+            "wallet sign --key-file @key --to {} --amount {amount} --network-id 2147483655 --seq \
+             0 --out @paper-{amount}",
             payee()
         )
     };
@@ -158,11 +169,17 @@ fn offline_signing_and_submitting_apart() {
     // The same wish signs nothing new: the bytes are those on disk.
     assert_eq!(home.json(&sign(5))["payment"], signed["payment"]);
     let submitted = home.json("wallet submit @paper-5");
-    assert_eq!((submitted["id"].clone(), submitted["paid"].as_bool()), (signed["id"].clone(), Some(true)));
+    assert_eq!(
+        (submitted["id"].clone(), submitted["paid"].as_bool()),
+        (signed["id"].clone(), Some(true))
+    );
     assert_eq!(home.json("wallet submit @paper-5")["id"], signed["id"]);
 
-    let elsewhere =
-        format!("wallet sign --key-file @key --to {} --amount 5 --network-id 2147483656 --seq 0 --out @other", payee());
+    let elsewhere = format!(
+        "wallet sign --key-file @key --to {} --amount 5 --network-id 2147483656 --seq 0 --out \
+         @other",
+        payee()
+    );
     assert_eq!(home.fails(&elsewhere.replace("2147483656", "8")), failed("wrong_prefix"));
     home.json(&elsewhere);
     assert_eq!(home.fails("wallet submit @other"), failed("wrong_network"));
@@ -185,7 +202,10 @@ fn unfinished_exits_3_and_the_same_command_goes_on() {
     let send = format!("wallet send --key-file @key --to {} --amount 5 --timeout 0", payee());
     home.node.fault([Fault::LoseReply]);
     assert_eq!(home.fails(&send), (Exit::Unfinished, "unreachable".into()));
-    assert_eq!(home.json(&format!("wallet history {}", own()))["unconfirmed"].as_array().unwrap().len(), 1);
+    assert_eq!(
+        home.json(&format!("wallet history {}", own()))["unconfirmed"].as_array().unwrap().len(),
+        1
+    );
     assert_eq!(home.json(&send)["resumed"], true);
     assert_eq!(home.json(&send)["resumed"], false);
     assert_eq!(home.node.applied().len(), 2);
@@ -195,8 +215,10 @@ fn unfinished_exits_3_and_the_same_command_goes_on() {
 #[test]
 fn open_payments_are_listed_and_finished_and_a_key_pays_once() {
     let home = Home::new();
-    let send = |rest: &str| format!("wallet send --key-file @key --to {} --timeout 0 {rest}", payee());
-    let (open, finish) = (format!("wallet open {}", own()), format!("wallet finish {} --timeout 0", own()));
+    let send =
+        |rest: &str| format!("wallet send --key-file @key --to {} --timeout 0 {rest}", payee());
+    let (open, finish) =
+        (format!("wallet open {}", own()), format!("wallet finish {} --timeout 0", own()));
     home.node.fault([Fault::LoseRequest, Fault::LoseReply]);
     assert_eq!(home.fails(&send("--amount all --idempotency-key order")).0, Exit::Unfinished);
     assert_eq!(home.fails(&finish), (Exit::Unfinished, "outcome_unknown".into()));
@@ -206,14 +228,19 @@ fn open_payments_are_listed_and_finished_and_a_key_pays_once() {
     assert!(home.json(&open)["payments"].as_array().unwrap().is_empty());
     let again = home.json(&send("--amount all --idempotency-key order"));
     assert_eq!((&again["id"], &again["resumed"]), (&finished["id"], &true.into()));
-    assert_eq!(home.fails(&send("--amount 6 --idempotency-key order")), failed("idempotency_mismatch"));
+    assert_eq!(
+        home.fails(&send("--amount 6 --idempotency-key order")),
+        failed("idempotency_mismatch")
+    );
     assert_eq!(home.node.applied().len(), 1);
 }
 
 #[test]
 fn idempotency_key_holds_in_another_wallet_unless_its_search_is_off() {
     let home = Home::new();
-    let send = |rest: &str| format!("wallet send --key-file @key --to {} --amount 5 --timeout 0 {rest}", payee());
+    let send = |rest: &str| {
+        format!("wallet send --key-file @key --to {} --amount 5 --timeout 0 {rest}", payee())
+    };
     let lose_journal = || std::fs::remove_dir_all(home.path("wallet")).unwrap();
     let first = home.json(&send("--idempotency-key order"));
     lose_journal();
@@ -221,7 +248,10 @@ fn idempotency_key_holds_in_another_wallet_unless_its_search_is_off() {
     assert_eq!((&again["id"], &again["resumed"]), (&first["id"], &true.into()));
     lose_journal();
     home.node.prune_below(1);
-    assert_eq!(home.fails(&send("--idempotency-key other")), (Exit::Unfinished, "outcome_unknown".into()));
+    assert_eq!(
+        home.fails(&send("--idempotency-key other")),
+        (Exit::Unfinished, "outcome_unknown".into())
+    );
     assert_eq!(home.node.applied().len(), 1);
     assert_eq!(home.json(&send("--idempotency-key other --idempotency-period 0"))["seq"], "1");
 }
@@ -231,8 +261,9 @@ fn endpoint_cannot_add_a_line_to_an_error() {
     let home = Home::new();
     for kind in [smt_api::ErrorKind::Overloaded, smt_api::ErrorKind::BadEncoding] {
         home.node.fault([Fault::Answer(smt_api::RpcError::new(kind, "no\npaid 5"))]);
-        let failure =
-            home.run(&format!("wallet send --key-file @key --to {} --amount 5 --timeout 0", payee())).unwrap_err();
+        let failure = home
+            .run(&format!("wallet send --key-file @key --to {} --amount 5 --timeout 0", payee()))
+            .unwrap_err();
         assert!(failure.message.contains(r"no\npaid 5"), "{}", failure.message);
     }
 }
@@ -240,16 +271,26 @@ fn endpoint_cannot_add_a_line_to_an_error() {
 #[test]
 fn what_was_paid_is_in_the_history_at_once() {
     let home = Home::new();
-    let send = |amount: u64| format!("wallet send --key-file @key --to {} --amount {amount} --timeout 0", payee());
+    let send = |amount: u64| {
+        format!("wallet send --key-file @key --to {} --amount {amount} --timeout 0", payee())
+    };
     let paid = home.json(&send(5));
     // The node's cuts have nothing yet.
     let history = home.json(&format!("wallet history {}", own()));
     let entry = &history["entries"][0];
-    assert_eq!((&entry["id"], &entry["stage"], &entry["amount"]), (&paid["id"], &"final".into(), &"5".into()));
+    assert_eq!(
+        (&entry["id"], &entry["stage"], &entry["amount"]),
+        (&paid["id"], &"final".into(), &"5".into())
+    );
     home.node.fault([Fault::Only(schema::Stage::Certified)]);
     assert_eq!(home.fails(&send(6)).0, Exit::Unfinished);
     let text = home.run(&format!("wallet history {}", own())).unwrap().human;
-    assert!(text.starts_with("-6 to ") && text.contains("  certified  seq 1") && text.contains("\n-5 to "), "{text}");
+    assert!(
+        text.starts_with("-6 to ")
+            && text.contains("  certified  seq 1")
+            && text.contains("\n-5 to "),
+        "{text}"
+    );
 }
 
 #[test]
@@ -258,9 +299,15 @@ fn https_wants_an_authority_that_the_system_trusts() {
     let url = serve_tls(&home.node);
     let balance = |more: &[(&str, &str)]| {
         let mut command = std::process::Command::new(PROGRAM);
-        command.args(["wallet", "--rpc", &url, "balance", &own()]).env("SMT_WALLET_DIR", home.path("wallet"));
-        let output = command.env_remove("SSL_CERT_DIR").envs(more.iter().copied()).output().unwrap();
-        (output.status.success(), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned())
+        command
+            .args(["wallet", "--rpc", &url, "balance", &own()])
+            .env("SMT_WALLET_DIR", home.path("wallet"));
+        let output =
+            command.env_remove("SSL_CERT_DIR").envs(more.iter().copied()).output().unwrap();
+        (
+            output.status.success(),
+            String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned(),
+        )
     };
     let authority = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vectors/tls/ca.pem");
     let (works, text) = balance(&[("SSL_CERT_FILE", authority)]);
@@ -273,7 +320,10 @@ fn https_wants_an_authority_that_the_system_trusts() {
 fn a_key_is_paid_by_its_name() {
     let home = Home::new();
     let bob = home.json("wallet new --name bob --passphrase-file @passphrase");
-    assert_eq!(home.json("wallet send --key-file @key --to bob --amount 5")["payee"], bob["address"]);
+    assert_eq!(
+        home.json("wallet send --key-file @key --to bob --amount 5")["payee"],
+        bob["address"]
+    );
 }
 
 #[test]
@@ -303,7 +353,10 @@ fn mistakes_have_kinds_of_their_own() {
         assert_eq!(home.fails(&line), failed(kind), "{line}");
     }
     home.json("wallet new --name a --passphrase-file @passphrase");
-    assert_eq!(home.fails("wallet new --name a --passphrase-file @passphrase"), failed("key_exists"));
+    assert_eq!(
+        home.fails("wallet new --name a --passphrase-file @passphrase"),
+        failed("key_exists")
+    );
     home.secret("wrong", "wrong horse\n");
     let line = format!("wallet send --from a --passphrase-file @wrong --to {to} --amount 1");
     assert_eq!(home.fails(&line), failed("wrong_passphrase"));
@@ -319,7 +372,8 @@ fn mistakes_have_kinds_of_their_own() {
 
 #[test]
 fn command_line_takes_no_secret_and_refuses_bad_values() {
-    let parse = |line: &str| Program::try_parse_from(["smt-node"].into_iter().chain(line.split(' ')));
+    let parse =
+        |line: &str| Program::try_parse_from(["smt-node"].into_iter().chain(line.split(' ')));
     for bad in [
         "wallet import --key 00",
         "wallet new --passphrase secret",
@@ -356,7 +410,11 @@ fn everything_kept_is_the_owners_alone() {
                 dirs.push(path);
             } else {
                 files += 1;
-                assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o077, 0, "{path:?}");
+                assert_eq!(
+                    fs::metadata(&path).unwrap().permissions().mode() & 0o077,
+                    0,
+                    "{path:?}"
+                );
             }
         }
     }

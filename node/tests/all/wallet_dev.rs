@@ -37,9 +37,11 @@ impl Home {
         // A command that does not read its input may have ended already.
         drop(child.stdin.take().unwrap().write_all(input.as_bytes()));
         let output = child.wait_with_output().unwrap();
-        let text = String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
+        let text = String::from_utf8_lossy(&output.stdout).into_owned()
+            + &String::from_utf8_lossy(&output.stderr);
         let last = text.lines().find(|line| line.starts_with('{')).unwrap_or_default();
-        let json = serde_json::from_str(last).unwrap_or_else(|error| panic!("{line}: {error} in {text:?}"));
+        let json = serde_json::from_str(last)
+            .unwrap_or_else(|error| panic!("{line}: {error} in {text:?}"));
         (output.status.code().unwrap_or_else(|| panic!("{line}: {}; {text}", output.status)), json)
     }
 
@@ -80,7 +82,8 @@ fn from_key_to_receipt() {
     });
 
     // Keys.
-    let (code, alice) = home.run("wallet --json import --name alice --key-file - --passphrase-file pass", &seed);
+    let (code, alice) =
+        home.run("wallet --json import --name alice --key-file - --passphrase-file pass", &seed);
     assert_eq!((code, &alice["address"]), (0, &line["keys"][0]["address"]), "{alice}");
     let bob = text(&home.done("wallet --json new --name bob --passphrase-file pass")["address"]);
     assert_eq!(home.done("wallet --json list")["keys"].as_array().unwrap().len(), 2);
@@ -98,7 +101,8 @@ fn from_key_to_receipt() {
     .enumerate()
     {
         let sent = home.done(&format!(
-            "wallet --json send --from alice --to {payee} --amount 10 --wait {stage} --passphrase-file pass"
+            "wallet --json send --from alice --to {payee} --amount 10 --wait {stage} \
+             --passphrase-file pass"
         ));
         assert_eq!(
             (&sent["seq"], &sent["payee"]),
@@ -115,12 +119,14 @@ fn from_key_to_receipt() {
 
     // Signed apart, sent by another endpoint, twice: one payment.
     let sign = format!(
-        "wallet --json sign --from alice --to {here} --amount 7 --network-id {network} --seq 6 --passphrase-file pass --out p.hex"
+        "wallet --json sign --from alice --to {here} --amount 7 --network-id {network} --seq 6 \
+         --passphrase-file pass --out p.hex"
     );
     let id = text(&home.done(&sign)["id"]);
     let other = text(&line["rpc"][8]["url"]);
     for _ in 0..2 {
-        let sent = home.done(&format!("wallet --json --rpc {other} submit p.hex --wait snapshotted"));
+        let sent =
+            home.done(&format!("wallet --json --rpc {other} submit p.hex --wait snapshotted"));
         assert_eq!(sent["id"], Value::from(id.as_str()), "{sent}");
     }
 
@@ -134,12 +140,18 @@ fn from_key_to_receipt() {
     process.kill();
     let verify = format!("--genesis genesis.bin --genesis-hash {genesis}");
     let shown = home.done(&format!("receipt --json verify receipt.bin {verify}"));
-    assert_eq!((&shown["id"], &shown["amount"]), (&Value::from(id.as_str()), &Value::from("7")), "{shown}");
+    assert_eq!(
+        (&shown["id"], &shown["amount"]),
+        (&Value::from(id.as_str()), &Value::from("7")),
+        "{shown}"
+    );
     flip(&home.dir.path().join("receipt.bin"), &home.dir.path().join("flipped.bin"), 100);
     home.refused(&format!("receipt --json verify flipped.bin {verify}"), 1, "receipt_refused");
 
     // Nobody answers: not finished. After a restart from the same state everything is there.
-    let send = format!("wallet --json send --from alice --to {here} --amount 5 --passphrase-file pass --timeout 1");
+    let send = format!(
+        "wallet --json send --from alice --to {here} --amount 5 --passphrase-file pass --timeout 1"
+    );
     home.refused(&send, 3, "unreachable");
     let mut process = Process::on(state.path(), &["--epoch-ms", "300"], |_| {});
     let line = process.ready();
@@ -157,18 +169,26 @@ fn from_key_to_receipt() {
         ("alice", &here, 0, "pass", "amount_zero"),
         ("bob", &here, 11, "pass", "insufficient_funds"),
     ] {
-        let send =
-            format!("wallet --json send --from {from} --to {to} --amount {amount} --passphrase-file {passphrase}");
+        let send = format!(
+            "wallet --json send --from {from} --to {to} --amount {amount} --passphrase-file \
+             {passphrase}"
+        );
         home.refused(&send, 1, kind);
     }
-    home.done(&format!("wallet --json send --from bob --to {here} --amount 10 --passphrase-file pass"));
+    home.done(&format!(
+        "wallet --json send --from bob --to {here} --amount 10 --passphrase-file pass"
+    ));
 }
 
 #[test]
 fn with_a_fee_all_can_be_paid_and_histories_add_up() {
     let _turn = turn();
     let state = tempfile::tempdir().unwrap();
-    let mut process = Process::on(state.path(), &["--shards", "1", "--epoch-ms", "200", "--public-limits"], |_| {});
+    let mut process = Process::on(
+        state.path(),
+        &["--shards", "1", "--epoch-ms", "200", "--public-limits"],
+        |_| {},
+    );
     let line = process.ready();
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let number = |value: &Value| value.as_str().map_or(0, |text| text.parse::<u64>().unwrap());
@@ -182,7 +202,8 @@ fn with_a_fee_all_can_be_paid_and_histories_add_up() {
     let wallet = Wallet::in_memory(&Connection::new([&home.url]).unwrap(), &key);
     assert_eq!(wallet.payable().unwrap(), start - fee);
 
-    let send = format!("wallet --json send --key-file key --to {payee} --wait snapshotted --amount");
+    let send =
+        format!("wallet --json send --key-file key --to {payee} --wait snapshotted --amount");
     home.refused(&format!("{send} {}", start - fee + 1), 1, "insufficient_funds");
     assert_eq!(number(&home.done(&format!("{send} 5"))["fee"]), fee);
     assert_eq!(number(&home.done(&format!("{send} all"))["amount"]), start - 5 - 2 * fee);

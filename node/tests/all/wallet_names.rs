@@ -54,12 +54,16 @@ impl User {
 
     fn fails(&self, line: &str, kind: &str, words: &str) {
         let answer = self.json(line);
-        assert!(answer["kind"] == kind && answer["message"].as_str().unwrap().contains(words), "{line}: {answer}");
+        assert!(
+            answer["kind"] == kind && answer["message"].as_str().unwrap().contains(words),
+            "{line}: {answer}"
+        );
     }
 
     fn balance(&self, flags: &str) -> Value {
         let own = payer().public().address().to_bech32(Hrp::Dev);
-        self.done(format!("wallet balance {own} {flags}").trim_end())["accounts"][0]["balance"].clone()
+        self.done(format!("wallet balance {own} {flags}").trim_end())["accounts"][0]["balance"]
+            .clone()
     }
 }
 
@@ -76,7 +80,8 @@ fn host(url: &str) -> &str {
 
 fn test_network() -> PayNode {
     let mut node = PayNode::new(7, 0);
-    (node.genesis.purpose, node.genesis.network) = (Purpose::Test(None), NetworkKind::Test.number_from(7));
+    (node.genesis.purpose, node.genesis.network) =
+        (Purpose::Test(None), NetworkKind::Test.number_from(7));
     node
 }
 
@@ -116,23 +121,38 @@ fn names_choose_the_network_and_the_first_is_the_default() {
         (User::new(), served(PayNode::new(7, 0)), served(PayNode::new(8, 0)));
     other.credit(payer().public().address(), 1);
     user.done(&format!("network add one {url} --genesis-hash {hash}"));
-    assert_eq!(user.done(&format!("network add two {other_url} --genesis-hash {other_hash}"))["default"], "one");
     assert_eq!(
-        [user.balance(""), user.balance("--network two"), user.balance(&format!("--rpc {other_url}"))],
+        user.done(&format!("network add two {other_url} --genesis-hash {other_hash}"))["default"],
+        "one"
+    );
+    assert_eq!(
+        [
+            user.balance(""),
+            user.balance("--network two"),
+            user.balance(&format!("--rpc {other_url}"))
+        ],
         ["1000", "1001", "1001"]
     );
 
     // The variable overrides the default, and the flag overrides the variable.
     let own = payer().public().address().to_bech32(Hrp::Dev);
     for (flags, balance) in [("--json", "1001"), ("--json --network one", "1000")] {
-        let output = user.command(&format!("wallet balance {own} {flags}")).env("SMT_NETWORK", "two").output().unwrap();
-        assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap()["accounts"][0]["balance"], balance);
+        let output = user
+            .command(&format!("wallet balance {own} {flags}"))
+            .env("SMT_NETWORK", "two")
+            .output()
+            .unwrap();
+        assert_eq!(
+            serde_json::from_slice::<Value>(&output.stdout).unwrap()["accounts"][0]["balance"],
+            balance
+        );
     }
 
     // Signing and verifying take the network's number and genesis from its name.
     let to = Address([9; 32]).to_bech32(Hrp::Dev);
-    let signed =
-        user.done(&format!("wallet sign --network two --key-file key --to {to} --amount 5 --seq 0 --out signed"));
+    let signed = user.done(&format!(
+        "wallet sign --network two --key-file key --to {to} --amount 5 --seq 0 --out signed"
+    ));
     user.fails("wallet submit signed", "wrong_network", "instead of");
     user.done("network use two");
     user.done("wallet submit signed");
@@ -147,8 +167,14 @@ fn names_choose_the_network_and_the_first_is_the_default() {
 
     assert_eq!(user.done("network remove two")["default"], "local");
     user.fails("receipt verify receipt", "no_genesis", "--network");
-    for command in ["wallet balance", "object show table", "light fetch --out proof", "light verify key"] {
-        user.fails(&format!("{command} --network two"), "unknown_network", "this wallet has one, local");
+    for command in
+        ["wallet balance", "object show table", "light fetch --out proof", "light verify key"]
+    {
+        user.fails(
+            &format!("{command} --network two"),
+            "unknown_network",
+            "this wallet has one, local",
+        );
     }
     user.fails("network use two", "unknown_network", "network add");
     user.fails("network remove local", "bad_name", "built in");
@@ -158,17 +184,31 @@ fn names_choose_the_network_and_the_first_is_the_default() {
 fn endpoint_with_another_genesis_is_never_used() {
     let (user, (node, url, hash), (_, other_url, other_hash)) =
         (User::new(), served(PayNode::new(7, 0)), served(PayNode::new(8, 0)));
-    user.fails(&format!("network add one {url} {other_url} --genesis-hash {hash}"), "other_genesis", &other_hash);
+    user.fails(
+        &format!("network add one {url} {other_url} --genesis-hash {hash}"),
+        "other_genesis",
+        &other_hash,
+    );
     user.fails(&format!("network add one {DOWN} --genesis-hash {hash}"), "unreachable", host(DOWN));
     fs::write(user.0.path().join("genesis"), node.genesis.to_bytes()).unwrap();
-    user.fails(&format!("network add one --genesis genesis --genesis-hash {other_hash}"), "other_genesis", &hash);
+    user.fails(
+        &format!("network add one --genesis genesis --genesis-hash {other_hash}"),
+        "other_genesis",
+        &hash,
+    );
     assert_eq!(user.done("network list")["networks"], json!([]));
 
     user.done(&format!("network add one {other_url} --genesis genesis --genesis-hash {hash}"));
-    for command in ["wallet balance", "wallet faucet", "object show table", "light fetch --out proof"] {
+    for command in
+        ["wallet balance", "wallet faucet", "object show table", "light fetch --out proof"]
+    {
         user.fails(command, "other_genesis", host(&other_url));
     }
-    user.fails(&format!("network add one {other_url} --genesis-hash {other_hash}"), "network_exists", &hash);
+    user.fails(
+        &format!("network add one {other_url} --genesis-hash {other_hash}"),
+        "network_exists",
+        &hash,
+    );
 
     // Endpoints that are down, foreign or behind give way to one that is ready.
     let (behind, behind_url, _) = served(PayNode::new(7, 0));
@@ -177,11 +217,16 @@ fn endpoint_with_another_genesis_is_never_used() {
     user.done(&format!("network add one {DOWN} {behind_url} --genesis-hash {hash}"));
     assert_eq!(user.balance(""), "1001");
     let listed = user.done(&format!(
-        "network add one {DOWN} {other_url} {behind_url} {url} --genesis genesis --genesis-hash {hash}"
+        "network add one {DOWN} {other_url} {behind_url} {url} --genesis genesis --genesis-hash \
+         {hash}"
     ));
     assert_eq!(listed["networks"][0]["endpoints"], json!([DOWN, other_url, behind_url, url]));
     assert_eq!(user.balance(""), "1000");
-    user.fails(&format!("wallet balance --network one --rpc {other_url}"), "other_genesis", host(&other_url));
+    user.fails(
+        &format!("wallet balance --network one --rpc {other_url}"),
+        "other_genesis",
+        host(&other_url),
+    );
 }
 
 #[test]
@@ -190,8 +235,14 @@ fn saving_without_a_name_finds_one_and_keeps_it() {
     let save = |number, port: u16| {
         let genesis = PayNode::new(number, 0).genesis;
         let hash = smt_wallet::network::genesis_hash(&genesis).unwrap();
-        let saved = smt_wallet::names::save(dir.path(), None, hash, &genesis.to_bytes(), &[format!("http://a:{port}")])
-            .unwrap();
+        let saved = smt_wallet::names::save(
+            dir.path(),
+            None,
+            hash,
+            &genesis.to_bytes(),
+            &[format!("http://a:{port}")],
+        )
+        .unwrap();
         (saved.name.to_string(), saved.is_default)
     };
     (0..10).for_each(|port| assert_eq!(save(7, port), ("devnet".to_owned(), true)));
@@ -212,7 +263,8 @@ fn phrase_recovers_a_key_and_reaches_no_log() {
     assert_eq!((hrp, parsed.shard(2).to_string().as_str()), (Hrp::Test, "2.1"));
     let shown = user.run("wallet phrase");
     assert_eq!(shown.status.code(), Some(2));
-    let printed = String::from_utf8([made.stdout, made.stderr, shown.stdout, shown.stderr].concat()).unwrap();
+    let printed =
+        String::from_utf8([made.stdout, made.stderr, shown.stdout, shown.stderr].concat()).unwrap();
     assert!(!printed.contains(&words[..20]), "{printed}");
     user.done("wallet phrase --out again");
     assert_eq!(fs::read_to_string(user.0.path().join("again")).unwrap(), words);
@@ -223,7 +275,10 @@ fn phrase_recovers_a_key_and_reaches_no_log() {
     other.secret("short", words.split_once(' ').unwrap().1);
     other.fails("wallet recover --phrase-file short", "bad_phrase", "has 23");
     assert_eq!(other.done("wallet recover --phrase-file words --kind test")["address"], address);
-    assert_ne!(other.done("wallet recover --phrase-file words --kind test --account 1")["address"], address);
+    assert_ne!(
+        other.done("wallet recover --phrase-file words --kind test --account 1")["address"],
+        address
+    );
     other.fails("wallet phrase --out again", "no_key", "2 keys");
     other.fails("wallet phrase key-1 --out again", "no_phrase", "recovered");
 }
@@ -242,7 +297,8 @@ fn faucet_pays_the_only_key_which_then_pays() {
     node.fault([Fault::Answer(RpcError::new(ErrorKind::Timeout, "still under way"))]);
     assert_eq!(user.done("wallet faucet key-1 --amount 15")["balance"], "115", "it asks only once");
     user.fails("wallet faucet", "faucet_limit", "wait a day");
-    let sent = user.done(&format!("wallet send --to {} --amount 5", Address([9; 32]).to_bech32(Hrp::Dev)));
+    let sent =
+        user.done(&format!("wallet send --to {} --amount 5", Address([9; 32]).to_bech32(Hrp::Dev)));
     assert_eq!(sent["paid"], true);
 
     let mut real = PayNode::new(9, 0);
@@ -256,7 +312,9 @@ fn faucet_pays_the_only_key_which_then_pays() {
 #[test]
 fn long_help_has_each_command_s_own_text() {
     let user = User::new();
-    for (command, words) in [("run", "SIGTERM"), ("join", "NAT"), ("genesis", "INSECURE"), ("wallet", "Exit codes")] {
+    for (command, words) in
+        [("run", "SIGTERM"), ("join", "NAT"), ("genesis", "INSECURE"), ("wallet", "Exit codes")]
+    {
         let help = String::from_utf8(user.run(&format!("{command} --help")).stdout).unwrap();
         assert!(help.split("Usage:").next().unwrap().contains(words), "{help}");
     }
@@ -267,10 +325,14 @@ fn completions_name_commands_and_flags() {
     let user = User::new();
     for shell in ["bash", "zsh", "fish"] {
         let script = String::from_utf8(user.run(&format!("completions {shell}")).stdout).unwrap();
-        assert!(["faucet", "recover", "genesis-hash"].iter().all(|word| script.contains(word)), "{shell}");
+        assert!(
+            ["faucet", "recover", "genesis-hash"].iter().all(|word| script.contains(word)),
+            "{shell}"
+        );
     }
     fs::write(user.0.path().join("script"), user.run("completions bash").stdout).unwrap();
-    let ask = "source ./script; COMP_WORDS=(smt-node wallet fau); COMP_CWORD=2; _smt__node smt-node fau wallet; echo $COMPREPLY";
+    let ask = "source ./script; COMP_WORDS=(smt-node wallet fau); COMP_CWORD=2; _smt__node \
+               smt-node fau wallet; echo $COMPREPLY";
     let answer = Command::new("bash").args(["-c", ask]).current_dir(&user.0).output().unwrap();
     assert_eq!(String::from_utf8_lossy(&answer.stdout), "faucet\n", "{answer:?}");
 }

@@ -16,7 +16,8 @@ struct Wallet {
 
 impl Wallet {
     fn new(url: &str) -> Wallet {
-        let wallet = Wallet { dir: tempfile::tempdir().unwrap(), remote: Remote::new(Some(url.to_owned())) };
+        let wallet =
+            Wallet { dir: tempfile::tempdir().unwrap(), remote: Remote::new(Some(url.to_owned())) };
         wallet.remote.network(wallet.dir.path(), None).unwrap();
         wallet
     }
@@ -29,7 +30,8 @@ impl Wallet {
     }
 }
 
-/// A key that is used in two wallets signs two payments at one seq. Whatever becomes of them, each wallet is shown it by the committee.
+/// A key that is used in two wallets signs two payments at one seq. Whatever becomes of them, each
+/// wallet is shown it by the committee.
 #[test]
 fn committee_shows_what_took_a_seq() {
     let mut local = Local::start(1, 3, 300);
@@ -55,7 +57,10 @@ fn committee_shows_what_took_a_seq() {
         });
         let ids = both.each_ref().map(|signed| signed.payment.id());
         match outcomes {
-            [Err(SendError::Dead { fate: Fate::Void, .. }), Err(SendError::Dead { fate: Fate::Void, .. })] => void += 1,
+            [
+                Err(SendError::Dead { fate: Fate::Void, .. }),
+                Err(SendError::Dead { fate: Fate::Void, .. }),
+            ] => void += 1,
             [Ok(sent), Err(SendError::Dead { fate: Fate::Payment(other), .. })]
             | [Err(SendError::Dead { fate: Fate::Payment(other), .. }), Ok(sent)] => {
                 assert!(ids.contains(&other) && sent.entry.signed.payment.id() == other);
@@ -63,7 +68,8 @@ fn committee_shows_what_took_a_seq() {
             }
             other => panic!("seq {seq}: {other:?}"),
         }
-        // On a busy machine, one payment more often comes much earlier, so the test goes on until a seq is void.
+        // On a busy machine, one payment more often comes much earlier, so the test goes on until a
+        // seq is void.
         if void > 0 && (kept > 0 || seq >= 40) {
             break;
         }
@@ -82,18 +88,26 @@ fn network_that_was_started_afresh_is_another_one() {
     let _turn = turn();
     let home = tempfile::tempdir().unwrap();
     for round in 0..2 {
-        let mut process = Process::start(&["--rpc-port", "0", "--shards", "1", "--epoch-ms", "300"], |_| {});
+        let mut process =
+            Process::start(&["--rpc-port", "0", "--shards", "1", "--epoch-ms", "300"], |_| {});
         let line = process.ready();
         let key = home.path().join("key");
         if round == 0 {
-            smt_base::durable::create(&key, line["keys"][0]["seed"].as_str().unwrap().as_bytes()).unwrap();
+            smt_base::durable::create(&key, line["keys"][0]["seed"].as_str().unwrap().as_bytes())
+                .unwrap();
         }
-        let (url, to) = (line["rpc"][0]["url"].as_str().unwrap(), line["keys"][1]["address"].as_str().unwrap());
+        let (url, to) =
+            (line["rpc"][0]["url"].as_str().unwrap(), line["keys"][1]["address"].as_str().unwrap());
         let mut command = std::process::Command::new(PROGRAM);
-        command.args(["wallet", "--rpc", url, "send", "--to", to, "--amount", "5", "--key-file"]).arg(&key);
+        command
+            .args(["wallet", "--rpc", url, "send", "--to", to, "--amount", "5", "--key-file"])
+            .arg(&key);
         let output = command.env("SMT_WALLET_DIR", home.path().join("wallet")).output().unwrap();
         let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        assert!(output.status.success() && text.contains("paid 5") && text.contains("\nseq 0"), "{text}");
+        assert!(
+            output.status.success() && text.contains("paid 5") && text.contains("\nseq 0"),
+            "{text}"
+        );
         assert!(text.contains(line["genesis"].as_str().unwrap()), "{text}");
         assert_eq!(text.contains("creates a new network at each start"), round == 1, "{text}");
         process.kill();

@@ -15,7 +15,11 @@ fn stand_in(number: u32, variant: u8) -> Arc<PayNode> {
     Arc::new(PayNode::new(number, variant))
 }
 
-fn contact(dir: &Path, node: &Arc<PayNode>, wanted: Option<Digest>) -> Result<Network, NetworkError> {
+fn contact(
+    dir: &Path,
+    node: &Arc<PayNode>,
+    wanted: Option<Digest>,
+) -> Result<Network, NetworkError> {
     Remote::new(Some(serve(node))).network(dir, wanted)
 }
 

@@ -1,4 +1,5 @@
-//! Private payments with the binary and real proofs: across kills, behind a lying endpoint, and from several wallets at once.
+//! Private payments with the binary and real proofs: across kills, behind a lying endpoint, and
+//! from several wallets at once.
 
 mod expiry;
 pub mod proxy;
@@ -34,7 +35,13 @@ fn a_payment_survives_kills_leaves_no_trace_and_is_restored_from_the_phrase() {
     const MEMO: &str = "rent-for-the-lighthouse";
     let _turn = turn();
     let home = Home::empty("3", 3);
-    output(&mut home.genesis(&format!("--seed {SEED} --epoch-ms 400 --accounts 4 --balance {}", 2 * DEPOSIT))).unwrap();
+    output(
+        &mut home.genesis(&format!(
+            "--seed {SEED} --epoch-ms 400 --accounts 4 --balance {}",
+            2 * DEPOSIT
+        )),
+    )
+    .unwrap();
     let mut network = Network::of(&home, |node| home.listed(node));
     let net = network.net();
     let [of_pool, of_alice, of_carol] = [0, 1, 2].map(|index| ShardAddress::new(1, index).unwrap());
@@ -42,7 +49,8 @@ fn a_payment_survives_kills_leaves_no_trace_and_is_restored_from_the_phrase() {
     assert!(of_pool.contains(&Address::parse(&pool).unwrap().1));
 
     let proxy = Proxy::before(net.at(node(of_alice, 0)));
-    let alice = User::with_account(&proxy.url, &Key::from(load_account(SEED, of_alice, 0)).export());
+    let alice =
+        User::with_account(&proxy.url, &Key::from(load_account(SEED, of_alice, 0)).export());
     let bob = User::new(&proxy.url);
     let (public, private) = (bob.get("new --phrase-out phrase KEY", "address"), bob.address());
     let phrase = bob.read("phrase");
@@ -68,15 +76,28 @@ fn a_payment_survives_kills_leaves_no_trace_and_is_restored_from_the_phrase() {
     bob.done("recover --phrase-file phrase KEY");
     assert_eq!(bob.balance(), AMOUNT);
 
-    // Replicas encrypt their connections, but they can tell each other only what has passed the proxy.
+    // Replicas encrypt their connections, but they can tell each other only what has passed the
+    // proxy.
     let sent = home.path("sent");
     std::fs::write(&sent, json!(proxy.seen()).to_string()).unwrap();
     let logs: String = network.running.values().map(|running| running.process.errors()).collect();
     std::fs::write(home.path("logs"), logs).unwrap();
-    let (keys, account) = (PrivateAddress::parse(&private).unwrap().1.to_bytes(), Address::parse(&public).unwrap().1);
-    let texts = [&keys[..32], &keys[32..], private.as_bytes(), &account.0, public.as_bytes(), MEMO.as_bytes()];
-    let secrets =
-        [texts.map(forms_of_bytes).concat(), forms_of_amount(AMOUNT), forms_of_amount(DEPOSIT - AMOUNT)].concat();
+    let (keys, account) =
+        (PrivateAddress::parse(&private).unwrap().1.to_bytes(), Address::parse(&public).unwrap().1);
+    let texts = [
+        &keys[..32],
+        &keys[32..],
+        private.as_bytes(),
+        &account.0,
+        public.as_bytes(),
+        MEMO.as_bytes(),
+    ];
+    let secrets = [
+        texts.map(forms_of_bytes).concat(),
+        forms_of_amount(AMOUNT),
+        forms_of_amount(DEPOSIT - AMOUNT),
+    ]
+    .concat();
     for place in [home.dir.path(), alice.dir.path(), &bob.dir.path().join("wallet/networks")] {
         let found = files_with(place, &secrets);
         assert!(found.is_empty(), "{found:?}");
@@ -148,7 +169,11 @@ impl Dev {
 
     fn start_with(more: &[&str], prepare: impl FnOnce(&mut Command)) -> Dev {
         let state = tempfile::tempdir().unwrap();
-        let mut process = Process::on(state.path(), &[&["--shards", "1", "--epoch-ms", "200"], more].concat(), prepare);
+        let mut process = Process::on(
+            state.path(),
+            &[&["--shards", "1", "--epoch-ms", "200"], more].concat(),
+            prepare,
+        );
         Dev { line: process.ready(), _process: process, _state: state }
     }
 
@@ -185,12 +210,15 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     let (alice, bob) = (behind_proxy(0), dev.user(1));
     bob.done("pool show");
     alice.done("shield KEY --amount 1000");
-    // The wallet's last two proofs are replayed below. If a cut fell between them, the wallet would notice that first.
+    // The wallet's last two proofs are replayed below. If a cut fell between them, the wallet would
+    // notice that first.
     let before_payment = loop {
         assert_eq!(alice.balance(), 1_000);
         let seen = proxy.seen();
-        let proofs = seen.iter().rev().filter(|(request, _)| request["method"] == "smt_getObjectProof");
-        let epochs = Vec::from_iter(proofs.take(2).map(|(_, reply)| reply["result"]["epoch"].clone()));
+        let proofs =
+            seen.iter().rev().filter(|(request, _)| request["method"] == "smt_getObjectProof");
+        let epochs =
+            Vec::from_iter(proofs.take(2).map(|(_, reply)| reply["result"]["epoch"].clone()));
         if epochs[0] == epochs[1] {
             break seen;
         }
@@ -216,9 +244,11 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     alice.fails(&send(99), 1, "superseded");
     assert_eq!((alice.balance(), bob.balance()), (900, 100));
 
-    // It shows the head in an older state than the log's time, which could make a transfer that has run look expired.
+    // It shows the head in an older state than the log's time, which could make a transfer that has
+    // run look expired.
     let is_of_head = |request: &Value| request["params"]["key"] == hex::encode(smt_pool::HEAD_KEY);
-    let old_head = before_payment.iter().rfind(|(request, _)| is_of_head(request)).unwrap().1.clone();
+    let old_head =
+        before_payment.iter().rfind(|(request, _)| is_of_head(request)).unwrap().1.clone();
     proxy.lie(
         "smt_getObjectProof",
         move |request, pass_on| if is_of_head(request) { old_head.clone() } else { pass_on() },
@@ -227,10 +257,17 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
 
     // It shows the state before the payment, or alters the log.
     proxy.lie("smt_getObjectProof", move |request, _| {
-        before_payment.iter().rfind(|(earlier, _)| earlier["params"] == request["params"]).unwrap().1.clone()
+        before_payment
+            .iter()
+            .rfind(|(earlier, _)| earlier["params"] == request["params"])
+            .unwrap()
+            .1
+            .clone()
     });
-    // The wallet asks for the log all the same, or the endpoint could find out at which head its copy ends.
-    let reads = || proxy.seen().iter().filter(|(request, _)| request["method"] == "smt_readObject").count();
+    // The wallet asks for the log all the same, or the endpoint could find out at which head its
+    // copy ends.
+    let reads =
+        || proxy.seen().iter().filter(|(request, _)| request["method"] == "smt_readObject").count();
     let before = reads();
     alice.fails("private balance KEY --timeout 1", 3, "not_shown");
     assert!(reads() > before);
@@ -238,7 +275,8 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
         proxy.lie("smt_readObject", move |_, pass_on| {
             let mut reply = pass_on();
             let answer = &mut reply["result"]["answer"];
-            let mut entries = Vec::<Entry>::from_bytes(&hex::decode(answer.as_str().unwrap()).unwrap()).unwrap();
+            let mut entries =
+                Vec::<Entry>::from_bytes(&hex::decode(answer.as_str().unwrap()).unwrap()).unwrap();
             change(&mut entries);
             *answer = hex::encode(entries.to_bytes()).into();
             reply
@@ -256,10 +294,9 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     let length = |request: &Value| request["params"]["operation"].as_str().map(str::len);
     let with_notes = proxy.seen().iter().rev().find_map(|(request, _)| length(request));
     let fill_pool = || {
-        proxy.lie(
-            SUBMIT,
-            move |request, pass_on| if length(request) < with_notes { pass_on() } else { refusal("state_full") },
-        );
+        proxy.lie(SUBMIT, move |request, pass_on| {
+            if length(request) < with_notes { pass_on() } else { refusal("state_full") }
+        });
     };
     fill_pool();
     let exit = format!("unshield KEY --to {} --amount all", dev.account(2));
@@ -275,7 +312,8 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     assert_eq!(bob.done("private finish KEY")["payments"][0]["amount"], "100");
     assert_eq!(bob.balance(), 5000);
 
-    // If it had a third note left, it now needs room for change. In a full pool, a new exit overtakes it.
+    // If it had a third note left, it now needs room for change. In a full pool, a new exit
+    // overtakes it.
     bob.done("shield KEY --amount 30");
     bob.done("shield KEY --amount 20");
     kill_at(&proxy, &bob, &exit, SUBMIT, true);
@@ -287,7 +325,9 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     // It acknowledges a transfer and drops it. The same command submits it again.
     alice.done("shield KEY --amount 9");
     let has_dropped = AtomicBool::new(false);
-    proxy.lie(SUBMIT, move |_, pass_on| if has_dropped.swap(true, Ordering::Relaxed) { pass_on() } else { success() });
+    proxy.lie(SUBMIT, move |_, pass_on| {
+        if has_dropped.swap(true, Ordering::Relaxed) { pass_on() } else { success() }
+    });
     assert_eq!(alice.get(&exit, "amount"), "9");
 }
 
@@ -311,12 +351,15 @@ fn at_once<const N: usize>(users: [&User; N], line: &str) -> [Value; N] {
     })
 }
 
-/// Repeats a payment while the journal of the other kind cannot be read. Only a new payment needs that journal.
+/// Repeats a payment while the journal of the other kind cannot be read. Only a new payment needs
+/// that journal.
 fn resumes_beside_a_damaged_journal(user: &User, line: &str, key: &str, is_public: bool) {
     let keys = files_with(&user.dir.path().join("wallet/networks"), &[b"/keys/".to_vec()]);
-    let other = keys.iter().find(|file| file.iter().any(|part| part == "pool") == is_public).unwrap();
+    let other =
+        keys.iter().find(|file| file.iter().any(|part| part == "pool") == is_public).unwrap();
     let name = if is_public { "keys" } else { "open" };
-    let (needed, aside) = (other.parent().unwrap().with_file_name(name), user.dir.path().join("aside"));
+    let (needed, aside) =
+        (other.parent().unwrap().with_file_name(name), user.dir.path().join("aside"));
     std::fs::rename(&needed, &aside).unwrap();
     std::fs::write(&needed, "damaged").unwrap();
     assert_eq!(user.done(&format!("{line} --idempotency-key {key}"))["resumed"], true);
@@ -338,7 +381,11 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     let number = |value: &Value| value.as_str().unwrap().parse::<u64>().unwrap();
     let [storage, gas] = ["storage_fee", "gas_fee"].map(|name| number(&pool[name]));
     let transfer = storage + gas;
-    alice.fails(&format!("shield KEY --amount {}", number(&pool["least_deposit"]) - 1), 1, "deposit_too_small");
+    alice.fails(
+        &format!("shield KEY --amount {}", number(&pool["least_deposit"]) - 1),
+        1,
+        "deposit_too_small",
+    );
 
     // The pool has gas, and pays for its callers, who are all guests.
     let funds = dev
@@ -355,16 +402,26 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     assert!(storage > 0 && gas > 0 && fee > 0);
     assert_eq!(alice.balance(), 3 * NOTE);
 
-    let send = |amount: u64| format!("send KEY --to {} --amount {amount} --timeout 120", bob.address());
-    assert!(alice.fails(&send(3 * NOTE - 2 * transfer + 1), 1, "insufficient_funds").contains("wallet shield"));
+    let send =
+        |amount: u64| format!("send KEY --to {} --amount {amount} --timeout 120", bob.address());
+    assert!(
+        alice
+            .fails(&send(3 * NOTE - 2 * transfer + 1), 1, "insufficient_funds")
+            .contains("wallet shield")
+    );
     for paid in at_once([&alice, &alice], &format!("{} --idempotency-key order", send(2 * NOTE))) {
         assert_eq!((&paid["transfers"], number(&paid["fee"])), (&json!(2), 2 * transfer));
     }
-    let [public, unshield] = ["send", "unshield"].map(|verb| format!("{verb} KEY --to {} --amount 1", dev.account(2)));
+    let [public, unshield] =
+        ["send", "unshield"].map(|verb| format!("{verb} KEY --to {} --amount 1", dev.account(2)));
     alice.done(&format!("{public} --idempotency-key public"));
-    for (line, key) in
-        [(&send(1), "order"), (&public, "order"), (&shield, "order"), (&send(1), "first"), (&unshield, "public")]
-    {
+    for (line, key) in [
+        (&send(1), "order"),
+        (&public, "order"),
+        (&shield, "order"),
+        (&send(1), "first"),
+        (&unshield, "public"),
+    ] {
         alice.fails(&format!("{line} --idempotency-key {key}"), 1, "idempotency_mismatch");
     }
     resumes_beside_a_damaged_journal(&alice, &shield, "first", true);
@@ -374,15 +431,28 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     assert_eq!(laptop.balance(), NOTE / 2 - 4 * transfer);
 
     let paid = bob.done(&format!("unshield KEY --to {} --amount all", dev.account(2)));
-    assert_eq!((&paid["transfers"], number(&paid["amount"])), (&json!(2), 2 * NOTE + NOTE / 2 - 2 * (gas + fee)));
-    assert_eq!(number(&alice.done(&format!("unshield KEY --to {} --amount 5", dev.account(2)))["fee"]), transfer + fee);
+    assert_eq!(
+        (&paid["transfers"], number(&paid["amount"])),
+        (&json!(2), 2 * NOTE + NOTE / 2 - 2 * (gas + fee))
+    );
+    assert_eq!(
+        number(&alice.done(&format!("unshield KEY --to {} --amount 5", dev.account(2)))["fee"]),
+        transfer + fee
+    );
 
     alice.done("private viewing-key KEY --out view");
     let auditor = User::with_seed(&bob.url, &alice.read("view"));
-    assert_eq!(auditor.get("private balance --viewing-key key", "balance"), auditor.get("pool show", "shielded"));
+    assert_eq!(
+        auditor.get("private balance --viewing-key key", "balance"),
+        auditor.get("pool show", "shielded")
+    );
     let history = auditor.done("private history --viewing-key key");
-    let kinds: Vec<_> = history["entries"].as_array().unwrap().iter().map(|entry| &entry["kind"]).collect();
-    assert_eq!(kinds, ["unshielded", "sent", "sent", "sent", "merged", "shielded", "shielded", "shielded"]);
+    let kinds: Vec<_> =
+        history["entries"].as_array().unwrap().iter().map(|entry| &entry["kind"]).collect();
+    assert_eq!(
+        kinds,
+        ["unshielded", "sent", "sent", "sent", "merged", "shielded", "shielded", "shielded"]
+    );
     assert_eq!(history["entries"][1]["payee"], bob.address());
     auditor.fails(&send(1), 2, "no_private_key");
 
@@ -392,7 +462,10 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     alice.done(&send(7));
     let all = format!("send KEY --to {} --amount all --idempotency-key all", alice.address());
     let paid = bob.done(&all);
-    assert_eq!((number(&paid["amount"]), number(&paid["left"]), bob.balance()), (2 * NOTE - transfer, 7, 7));
+    assert_eq!(
+        (number(&paid["amount"]), number(&paid["left"]), bob.balance()),
+        (2 * NOTE - transfer, 7, 7)
+    );
     bob.sees(&all, "7 is left");
 }
 
@@ -432,7 +505,8 @@ fn the_phrase_opens_the_private_balance_and_the_public_key_does_not() {
     let account = alice.get("new --phrase-out phrase KEY", "address");
     alice.done("faucet");
     alice.done("shield KEY --amount 1000");
-    let (phrase, exit) = (alice.read("phrase"), format!("unshield KEY --to {} --amount all", dev.account(1)));
+    let (phrase, exit) =
+        (alice.read("phrase"), format!("unshield KEY --to {} --amount all", dev.account(1)));
 
     let public = *Phrase::parse(&phrase).unwrap().key(0).as_bytes();
     let (with_file, importer) = (User::with_seed(&url, &hex::encode(public)), User::new(&url));
@@ -445,7 +519,11 @@ fn the_phrase_opens_the_private_balance_and_the_public_key_does_not() {
     // A thief is not bound by those refusals.
     let thief = User::with_secrets(&url, public, public);
     assert_eq!(thief.balance(), 0);
-    thief.fails(&format!("unshield KEY --to {} --amount 1", dev.account(1)), 1, "insufficient_funds");
+    thief.fails(
+        &format!("unshield KEY --to {} --amount 1", dev.account(1)),
+        1,
+        "insufficient_funds",
+    );
 
     let heir = User::new(&url);
     heir.write("phrase", &phrase);
@@ -463,7 +541,10 @@ fn wrong_payees_are_refused_and_creating_the_pool_again_changes_nothing() {
     let pool = alice.get("pool create KEY --yes", "pool");
     alice.done("shield KEY --amount 1000");
     let again = bob.done("pool create KEY --yes");
-    assert_eq!([&again["pool"], &again["key"], &again["shielded"]], [pool.as_str(), "insecure", "1000"]);
+    assert_eq!(
+        [&again["pool"], &again["key"], &again["shielded"]],
+        [pool.as_str(), "insecure", "1000"]
+    );
 
     let address = bob.address();
     let elsewhere = bob.get("private address KEY --kind test", "address");
@@ -480,7 +561,10 @@ fn wrong_payees_are_refused_and_creating_the_pool_again_changes_nothing() {
 fn a_network_of_value_warns_and_has_no_pool_unless_its_genesis_names_one() {
     let _turn = turn();
     let (home, key) = (Home::empty("1", 3), load_account(SEED, ShardAddress::ROOT, 0));
-    home.found(&format!("epoch_ms = 300\n[accounts]\n{} = 1000", key.public().address().to_bech32(Hrp::Main)));
+    home.found(&format!(
+        "epoch_ms = 300\n[accounts]\n{} = 1000",
+        key.public().address().to_bech32(Hrp::Main)
+    ));
     let network = Network::among(&home, |node| node.replica.0 == 0, |_, _| {});
     let endpoint = &network.endpoints()[0];
     let user = User::with_account(endpoint.client.url(), &Key::from(key).export());

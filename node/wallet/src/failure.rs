@@ -35,7 +35,9 @@ impl From<SecretError> for Failure {
         let kind = match error {
             SecretError::TooOpen(_) => "too_open",
             SecretError::NotASeed { .. } | SecretError::NotHex { .. } => "not_a_key",
-            SecretError::WordCount(_) | SecretError::UnknownWord(_) | SecretError::Checksum => "bad_phrase",
+            SecretError::WordCount(_) | SecretError::UnknownWord(_) | SecretError::Checksum => {
+                "bad_phrase"
+            }
             SecretError::Differ | SecretError::TooShort(_) => "bad_passphrase",
             _ => "secret",
         };
@@ -86,25 +88,34 @@ impl IntoFailure for Error {
             return Failure::foreign(Exit::Failed, &self.kind, &self.message).with("refused", true);
         }
         let error = printable(self);
-        Failure::new(if error.retryable { Exit::Unfinished } else { Exit::Failed }, &error.kind, &error)
+        Failure::new(
+            if error.retryable { Exit::Unfinished } else { Exit::Failed },
+            &error.kind,
+            &error,
+        )
     }
 }
 
 impl IntoFailure for Refusal {
     fn into_failure(self) -> Failure {
-        let text = format!("the object has refused the payment, so the amount comes back: {}", one_line(&self.text));
+        let text = format!(
+            "the object has refused the payment, so the amount comes back: {}",
+            one_line(&self.text)
+        );
         Failure::text(Exit::Failed, &self.kind, text).with("refused", true).with("paid", false)
     }
 }
 
-/// An error of a request, with the kinds that commands use for failed connections, and with the endpoint's texts in one line.
+/// An error of a request, with the kinds that commands use for failed connections, and with the
+/// endpoint's texts in one line.
 pub(crate) fn printable(error: Error) -> Error {
     let cause = error.details.get("cause").filter(|_| error.is(&["unreachable", "wrong_network"]));
     let (kind, retryable, advice) = match cause.unwrap_or(&error.kind).as_str() {
         "wrong_network" if cause.is_some() => (
             "other_genesis",
             false,
-            "the network may have been restarted, which `smt-node network add` with its new hash accepts: ",
+            "the network may have been restarted, which `smt-node network add` with its new hash \
+             accepts: ",
         ),
         "bad_reply" => ("not_a_node", false, ""),
         kind if cause.is_some() || ["disconnected", "no_answer"].contains(&kind) => {
@@ -125,7 +136,9 @@ impl From<NetworkError> for Failure {
             NetworkError::Number { .. } => "wrong_network",
             NetworkError::Unknown(_) => "unknown_network",
             NetworkError::Unnamed(_) => "unnamed_network",
-            NetworkError::Genesis(_) | NetworkError::State(_) | NetworkError::Key(_) => "bad_genesis",
+            NetworkError::Genesis(_) | NetworkError::State(_) | NetworkError::Key(_) => {
+                "bad_genesis"
+            }
             NetworkError::NoFile => "no_genesis_file",
             NetworkError::Damaged { .. } => "damaged",
             NetworkError::File { .. } => "file",
@@ -158,7 +171,9 @@ impl IntoFailure for ProofError {
 impl IntoFailure for SendError {
     fn into_failure(self) -> Failure {
         let error = self;
-        let with_payment = |failure: Failure, seq: Seq, id: String| failure.with("seq", seq.to_string()).with("id", id);
+        let with_payment = |failure: Failure, seq: Seq, id: String| {
+            failure.with("seq", seq.to_string()).with("id", id)
+        };
         match &error {
             SendError::Refused { kind, .. } => Failure::new(Exit::Failed, kind, &error),
             SendError::Call(cause) | SendError::Signer(cause) => {
@@ -174,70 +189,99 @@ impl IntoFailure for SendError {
                 let more = match waits {
                     None if *stage >= Some(Progress::Final) => {
                         "the payment is paid, and cannot be lost. If it is for another shard, then \
-                        that shard or a relay on the way may be slow or down; repeat the command to go on waiting"
+                         that shard or a relay on the way may be slow or down; repeat the command \
+                         to go on waiting"
                             .to_owned()
                     }
                     None => "the payment is stored; repeat the command to continue".to_owned(),
                     Some(Waits::Missing(first)) => format!(
-                        "the payment is stored, but waits for seq {first}, at which this wallet has signed nothing. \
-                         It continues after a payment with --seq {first}"
+                        "the payment is stored, but waits for seq {first}, at which this wallet \
+                         has signed nothing. It continues after a payment with --seq {first}"
                     ),
                     Some(Waits::OtherNetwork { paid }) => format!(
-                        "the network does not know the payment at seq {paid}, for which this wallet has a receipt. If it was restarted from \
-                         the same genesis, run smt-node wallet forget, then pay again"
+                        "the network does not know the payment at seq {paid}, for which this \
+                         wallet has a receipt. If it was restarted from the same genesis, run \
+                         smt-node wallet forget, then pay again"
                     ),
                 };
-                let failure = Failure::text(Exit::Unfinished, &cause.kind, format!("{}\n{more}", chain(&error)));
+                let failure = Failure::text(
+                    Exit::Unfinished,
+                    &cause.kind,
+                    format!("{}\n{more}", chain(&error)),
+                );
                 let stage = stage.map(|stage| Value::from(stage.word())).unwrap_or_default();
                 with_payment(failure, *seq, id.to_string()).with("stage", stage)
             }
-            SendError::NextSeq { .. } => {
-                Failure::text(Exit::Unfinished, "next_seq_not_shown", format!("{error} (--rpc URL)"))
-            }
+            SendError::NextSeq { .. } => Failure::text(
+                Exit::Unfinished,
+                "next_seq_not_shown",
+                format!("{error} (--rpc URL)"),
+            ),
             SendError::Unsearched { seq, .. } => {
                 let text = format!("{error} (--rpc URL, --idempotency-period SECONDS)");
-                Failure::text(Exit::Unfinished, "outcome_unknown", text).with("unsearched_seq", seq.to_string())
+                Failure::text(Exit::Unfinished, "outcome_unknown", text)
+                    .with("unsearched_seq", seq.to_string())
             }
             SendError::Equal { .. } => {
-                let text =
-                    format!("{error}. To continue the first payment, omit --seq. To pay again anyway, add --again");
+                let text = format!(
+                    "{error}. To continue the first payment, omit --seq. To pay again anyway, add \
+                     --again"
+                );
                 Failure::text(Exit::Failed, "equal_payment", text)
             }
-            SendError::Mismatch { seq, id } => {
-                with_payment(Failure::new(Exit::Failed, "idempotency_mismatch", &error), *seq, id.to_string())
-            }
+            SendError::Mismatch { seq, id } => with_payment(
+                Failure::new(Exit::Failed, "idempotency_mismatch", &error),
+                *seq,
+                id.to_string(),
+            ),
             SendError::Dead { seq, id, fate } => {
-                let kind = if *fate == Fate::Void { ErrorKind::SlotVoid } else { ErrorKind::SeqUsed };
-                let text = format!("{error}\nto pay, send it again, with the same idempotency key if it had one");
+                let kind =
+                    if *fate == Fate::Void { ErrorKind::SlotVoid } else { ErrorKind::SeqUsed };
+                let text = format!(
+                    "{error}\nto pay, send it again, with the same idempotency key if it had one"
+                );
                 with_payment(Failure::text(Exit::Failed, kind.word(), text), *seq, id.to_string())
             }
             SendError::Returned { seq, id, refusal, receipt } => {
-                let failure = refusal.clone().into_failure().with("reply_receipt", hex::encode(receipt));
+                let failure =
+                    refusal.clone().into_failure().with("reply_receipt", hex::encode(receipt));
                 with_payment(failure, *seq, id.to_string())
             }
             SendError::Unshown { seq, id, is_passed, .. } => {
                 let (exit, more) = if *is_passed {
-                    let text = "Its seq is settled: the payment was applied, or never will be. Ask a node that keeps all payments (--rpc URL), or the payee. \
-                                If it did not arrive, repeat the command with --again";
+                    let text = "Its seq is settled: the payment was applied, or never will be. \
+                                Ask a node that keeps all payments (--rpc URL), or the payee. If \
+                                it did not arrive, repeat the command with --again";
                     (Exit::Failed, text)
                 } else {
-                    let text = "It may still be applied, so nothing new was signed. Repeat the command, preferably with another node (--rpc URL)";
+                    let text = "It may still be applied, so nothing new was signed. Repeat the \
+                                command, preferably with another node (--rpc URL)";
                     (Exit::Unfinished, text)
                 };
-                with_payment(Failure::text(exit, "not_shown", format!("{error}\n{more}")), *seq, id.to_string())
+                with_payment(
+                    Failure::text(exit, "not_shown", format!("{error}\n{more}")),
+                    *seq,
+                    id.to_string(),
+                )
             }
             SendError::Rejected { seq, id, cause } => {
                 with_payment(Failure::new(Exit::Failed, &cause.kind, &error), *seq, id.to_string())
             }
-            SendError::Unproven { seq, id, .. } => {
-                with_payment(Failure::new(Exit::Failed, "receipt_refused", &error), *seq, id.to_string())
-            }
-            SendError::Confused { seq, id, .. } => {
-                with_payment(Failure::new(Exit::Failed, "confused_endpoint", &error), *seq, id.to_string())
-            }
-            SendError::Plan(plan @ PlanError::Gap { missing, .. }) => {
-                Failure::text(Exit::Failed, plan.kind(), format!("{plan}. To use seq {missing}, add --seq {missing}"))
-            }
+            SendError::Unproven { seq, id, .. } => with_payment(
+                Failure::new(Exit::Failed, "receipt_refused", &error),
+                *seq,
+                id.to_string(),
+            ),
+            SendError::Confused { seq, id, .. } => with_payment(
+                Failure::new(Exit::Failed, "confused_endpoint", &error),
+                *seq,
+                id.to_string(),
+            ),
+            SendError::Plan(plan @ PlanError::Gap { missing, .. }) => Failure::text(
+                Exit::Failed,
+                plan.kind(),
+                format!("{plan}. To use seq {missing}, add --seq {missing}"),
+            ),
             SendError::Plan(plan) => Failure::new(Exit::Failed, plan.kind(), plan),
             SendError::Journal(inner) => journal_failure(inner),
         }

@@ -1,11 +1,11 @@
 //! Encrypted keys, one file each.
 //!
-//! A file is canonical JSON with the version, address, Argon2id cost and salt, XChaCha20-Poly1305 nonce, encrypted secret
-//! with its tag, and a BLAKE3 checksum. The secret is the seed (32 bytes). Unless the key was imported, the seed of its private
-//! payments follows (32), and then the entropy of its recovery phrase if the key was made here.
-//! The encryption key is Argon2id(passphrase in Unicode form NFC, salt); version, address and
-//! cost are associated data. The checksum only distinguishes a damaged file from a wrong passphrase. The file's name is
-//! the key's name.
+//! A file is canonical JSON with the version, address, Argon2id cost and salt, XChaCha20-Poly1305
+//! nonce, encrypted secret with its tag, and a BLAKE3 checksum. The secret is the seed (32 bytes).
+//! Unless the key was imported, the seed of its private payments follows (32), and then the entropy
+//! of its recovery phrase if the key was made here. The encryption key is Argon2id(passphrase in
+//! Unicode form NFC, salt); version, address and cost are associated data. The checksum only
+//! distinguishes a damaged file from a wrong passphrase. The file's name is the key's name.
 //!
 //! Files have mode 0600 in a directory of mode 0700. Files that others can read are refused.
 
@@ -47,15 +47,17 @@ pub struct Cost {
 }
 
 impl Cost {
-    /// For new keys: 64 MiB, three passes, parallelism 1. This is the second recommendation of RFC 9106 except for
-    /// parallelism, and takes a few tenths of a second.
+    /// For new keys: 64 MiB, three passes, parallelism 1. This is the second recommendation of RFC
+    /// 9106 except for parallelism, and takes a few tenths of a second.
     pub const DEFAULT: Cost = Cost { memory_kib: 64 * 1_024, passes: 3, lanes: 1 };
 
     /// The limit for files: a foreign file must not exhaust memory or time.
     pub const MAX: Cost = Cost { memory_kib: 1_024 * 1_024, passes: 32, lanes: 16 };
 
     fn is_bounded(self) -> bool {
-        self.memory_kib <= Cost::MAX.memory_kib && self.passes <= Cost::MAX.passes && self.lanes <= Cost::MAX.lanes
+        self.memory_kib <= Cost::MAX.memory_kib
+            && self.passes <= Cost::MAX.passes
+            && self.lanes <= Cost::MAX.lanes
     }
 }
 
@@ -151,7 +153,10 @@ pub enum KeystoreError {
     #[error("key {0} was imported or recovered, so this wallet has no recovery phrase for it")]
     NoPhrase(KeyName),
     /// The key is not from a recovery phrase.
-    #[error("key {0} was imported, so it has no private balance; use a key from `wallet new` or `wallet recover`")]
+    #[error(
+        "key {0} was imported, so it has no private balance; use a key from `wallet new` or \
+         `wallet recover`"
+    )]
     OnlyPublic(KeyName),
     /// Argon2 failed, for example for lack of memory.
     #[error("cannot derive the encryption key: {0}")]
@@ -205,8 +210,11 @@ impl Sealed {
     /// The associated data of the encryption.
     fn associated(&self) -> Vec<u8> {
         let cost = self.cost;
-        format!("{} {} {KDF} {} {} {} {CIPHER}", self.version, self.address, cost.memory_kib, cost.passes, cost.lanes)
-            .into_bytes()
+        format!(
+            "{} {} {KDF} {} {} {} {CIPHER}",
+            self.version, self.address, cost.memory_kib, cost.passes, cost.lanes
+        )
+        .into_bytes()
     }
 }
 
@@ -227,10 +235,12 @@ impl Keystore {
     /// The keys in `wallet_dir`. Creates the directory if needed.
     ///
     /// # Errors
-    /// [`KeystoreError::TooOpen`] if others can access it, [`KeystoreError::File`] if it cannot be created.
+    /// [`KeystoreError::TooOpen`] if others can access it, [`KeystoreError::File`] if it cannot be
+    /// created.
     pub fn open(wallet_dir: &Path) -> Result<Keystore, KeystoreError> {
         let dir = wallet_dir.join("keys");
-        durable::make_dir(&dir).map_err(|source| KeystoreError::File { path: dir.clone(), source })?;
+        durable::make_dir(&dir)
+            .map_err(|source| KeystoreError::File { path: dir.clone(), source })?;
         refuse_open(&dir, 0o700)?;
         Ok(Keystore { dir })
     }
@@ -261,7 +271,9 @@ impl Keystore {
         cost: Cost,
     ) -> Result<KeyEntry, KeystoreError> {
         let Seeds { public, private } = phrase.seeds(0);
-        let secret = Zeroizing::new([public.as_bytes(), private.as_bytes(), phrase.entropy().as_slice()].concat());
+        let secret = Zeroizing::new(
+            [public.as_bytes(), private.as_bytes(), phrase.entropy().as_slice()].concat(),
+        );
         self.store(name, &secret, crate::address_of(&public), passphrase, cost)
     }
 
@@ -352,7 +364,11 @@ impl Keystore {
     ///
     /// # Errors
     /// As [`Keystore::unlock`], and [`KeystoreError::OnlyPublic`].
-    pub fn unlock_both(&self, name: &KeyName, passphrase: &Passphrase) -> Result<Seeds, KeystoreError> {
+    pub fn unlock_both(
+        &self,
+        name: &KeyName,
+        passphrase: &Passphrase,
+    ) -> Result<Seeds, KeystoreError> {
         let (public, rest) = self.decrypt(name, passphrase)?;
         let private = rest.first_chunk().ok_or_else(|| KeystoreError::OnlyPublic(name.clone()))?;
         Ok(Seeds { public, private: Seed::new(*private) })
@@ -364,23 +380,33 @@ impl Keystore {
     /// As [`Keystore::unlock`], and [`KeystoreError::NoPhrase`].
     pub fn phrase(&self, name: &KeyName, passphrase: &Passphrase) -> Result<Phrase, KeystoreError> {
         let (_, rest) = self.decrypt(name, passphrase)?;
-        rest.get(32..).and_then(Phrase::from_entropy).ok_or_else(|| KeystoreError::NoPhrase(name.clone()))
+        rest.get(32..)
+            .and_then(Phrase::from_entropy)
+            .ok_or_else(|| KeystoreError::NoPhrase(name.clone()))
     }
 
     /// Returns the seed, and the rest of the secret.
-    fn decrypt(&self, name: &KeyName, passphrase: &Passphrase) -> Result<(Seed, Zeroizing<Vec<u8>>), KeystoreError> {
+    fn decrypt(
+        &self,
+        name: &KeyName,
+        passphrase: &Passphrase,
+    ) -> Result<(Seed, Zeroizing<Vec<u8>>), KeystoreError> {
         let path = self.path(name);
         if !path.exists() {
             return Err(KeystoreError::Unknown { name: name.clone(), dir: self.dir.clone() });
         }
         let (sealed, address) = read(&path)?;
         let nonce = unhex::<24>(&path, "nonce", &sealed.nonce)?;
-        let hidden = hex::decode(&sealed.seed).map_err(|error| damaged(&path, format!("seed: {error}")))?;
+        let hidden =
+            hex::decode(&sealed.seed).map_err(|error| damaged(&path, format!("seed: {error}")))?;
         let salt = unhex::<16>(&path, "salt", &sealed.salt)?;
         let payload = Payload { msg: &hidden, aad: &sealed.associated() };
-        let opened = cipher(&composed(passphrase), &salt, sealed.cost)?.decrypt(&XNonce::from(nonce), payload);
-        let opened = opened.map(Zeroizing::new).map_err(|_| KeystoreError::Passphrase(name.clone()))?;
-        let (bytes, rest) = opened.split_first_chunk().ok_or_else(|| KeystoreError::Foreign(name.clone()))?;
+        let opened = cipher(&composed(passphrase), &salt, sealed.cost)?
+            .decrypt(&XNonce::from(nonce), payload);
+        let opened =
+            opened.map(Zeroizing::new).map_err(|_| KeystoreError::Passphrase(name.clone()))?;
+        let (bytes, rest) =
+            opened.split_first_chunk().ok_or_else(|| KeystoreError::Foreign(name.clone()))?;
         let seed = Seed::new(*bytes);
         if crate::address_of(&seed) != address {
             return Err(KeystoreError::Foreign(name.clone()));
@@ -396,7 +422,8 @@ impl Keystore {
 }
 
 fn refuse_open(path: &Path, want: u32) -> Result<(), KeystoreError> {
-    let mode = durable::foreign_mode(path).map_err(|source| KeystoreError::File { path: path.to_owned(), source })?;
+    let mode = durable::foreign_mode(path)
+        .map_err(|source| KeystoreError::File { path: path.to_owned(), source })?;
     if mode != 0 {
         return Err(KeystoreError::TooOpen { path: path.to_owned(), mode, want });
     }
@@ -409,21 +436,23 @@ fn damaged(path: &Path, reason: impl std::fmt::Display) -> KeystoreError {
 
 fn unhex<const N: usize>(path: &Path, field: &str, text: &str) -> Result<[u8; N], KeystoreError> {
     let mut bytes = [0u8; N];
-    hex::decode_to_slice(text, &mut bytes).map_err(|error| damaged(path, format!("{field}: {error}")))?;
+    hex::decode_to_slice(text, &mut bytes)
+        .map_err(|error| damaged(path, format!("{field}: {error}")))?;
     Ok(bytes)
 }
 
 /// Reads a file and checks everything that needs no passphrase.
 fn read(path: &Path) -> Result<(Sealed, Address), KeystoreError> {
     refuse_open(path, 0o600)?;
-    let bytes =
-        durable::read(path, FILE_BYTES_MAX).map_err(|source| KeystoreError::File { path: path.to_owned(), source })?;
+    let bytes = durable::read(path, FILE_BYTES_MAX)
+        .map_err(|source| KeystoreError::File { path: path.to_owned(), source })?;
     parse(path, &bytes)
 }
 
 fn parse(path: &Path, bytes: &[u8]) -> Result<(Sealed, Address), KeystoreError> {
     let text = smt_base::text::decode(bytes).map_err(|error| damaged(path, error))?;
-    let value: serde_json::Value = serde_json::from_str(text).map_err(|error| damaged(path, error))?;
+    let value: serde_json::Value =
+        serde_json::from_str(text).map_err(|error| damaged(path, error))?;
     let version = value.pointer("/key/version").and_then(serde_json::Value::as_u64);
     let file: KeyFile = match serde_json::from_value(value) {
         Ok(file) => file,
@@ -486,7 +515,11 @@ fn composed(passphrase: &Passphrase) -> Passphrase {
     Zeroizing::new(passphrase.nfc().collect())
 }
 
-fn cipher(passphrase: &Passphrase, salt: &[u8], cost: Cost) -> Result<XChaCha20Poly1305, KeystoreError> {
+fn cipher(
+    passphrase: &Passphrase,
+    salt: &[u8],
+    cost: Cost,
+) -> Result<XChaCha20Poly1305, KeystoreError> {
     let fault = |error: argon2::Error| KeystoreError::Derive(error.to_string());
     let params = Params::new(cost.memory_kib, cost.passes, cost.lanes, Some(32)).map_err(fault)?;
     let mut key = Zeroizing::new([0u8; 32]);

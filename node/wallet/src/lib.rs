@@ -10,11 +10,13 @@
 //! | [`send`] | runs the rules of [`smt_client::send`] over that connection |
 //! | `failure` | the exit code and the advice for each error |
 //!
-//! Invariants: a secret is never on the command line, in the environment, in a message or in an unencrypted file that
-//! the user has not asked for. The rules for payments, the journal, the failover and all verification are those of [`smt_client`].
+//! Invariants: a secret is never on the command line, in the environment, in a message or in an
+//! unencrypted file that the user has not asked for. The rules for payments, the journal, the
+//! failover and all verification are those of [`smt_client`].
 //!
-//! The wallet's directory has `keys/<name>.json`, `networks.json`, `networks/<number>/{pin.json, genesis}` and
-//! `networks/<number>/<address>/…` (see [`smt_client::journal`]). Directories have mode 0700, files 0600.
+//! The wallet's directory has `keys/<name>.json`, `networks.json`,
+//! `networks/<number>/{pin.json, genesis}` and `networks/<number>/<address>/…` (see
+//! [`smt_client::journal`]). Directories have mode 0700, files 0600.
 
 mod failure;
 pub mod keystore;
@@ -37,8 +39,11 @@ pub fn address_of(seed: &Seed) -> Address {
     SecretKey::from_seed(*seed.as_bytes()).public().address()
 }
 
-/// Whether a text may name a key or a network: 1 to 64 of `a–z 0–9 - _`, starting with a letter or digit.
+/// Whether a text may name a key or a network: 1 to 64 of `a–z 0–9 - _`, starting with a letter or
+/// digit.
 fn is_name(text: &str) -> bool {
     let is_letter = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
-    text.len() <= 64 && text.starts_with(is_letter) && text.chars().all(|c| is_letter(c) || c == '-' || c == '_')
+    text.len() <= 64
+        && text.starts_with(is_letter)
+        && text.chars().all(|c| is_letter(c) || c == '-' || c == '_')
 }

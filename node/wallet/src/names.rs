@@ -1,11 +1,13 @@
 //! The user's names for networks.
 //!
-//! A name stands for a genesis hash and the endpoints that serve this network. All names and the default are in one file,
-//! `networks.json`, which is replaced as a whole under a lock. The genesis itself is pinned by [`network`](crate::network), so a named
-//! network's receipts and proofs can be verified offline.
+//! A name stands for a genesis hash and the endpoints that serve this network. All names and the
+//! default are in one file, `networks.json`, which is replaced as a whole under a lock. The genesis
+//! itself is pinned by [`network`](crate::network), so a named network's receipts and proofs can be
+//! verified offline.
 //!
-//! A name changes its genesis hash only to that of a network which continues the old one. Otherwise it must be removed first. The name `local` is built in. It stands for the development
-//! network on this machine, and never for another kind.
+//! A name changes its genesis hash only to that of a network which continues the old one. Otherwise
+//! it must be removed first. The name `local` is built in. It stands for the development network on
+//! this machine, and never for another kind.
 
 use crate::network::{Network, NetworkError};
 use serde::{Deserialize, Serialize};
@@ -113,14 +115,18 @@ pub struct Saved {
 #[non_exhaustive]
 pub enum NamesError {
     /// Invalid name.
-    #[error("{0:?} is not a network name: 1 to 64 of a-z, 0-9, - and _, starting with a letter or digit")]
+    #[error(
+        "{0:?} is not a network name: 1 to 64 of a-z, 0-9, - and _, starting with a letter or \
+         digit"
+    )]
     Name(String),
     /// The built-in name cannot be added or removed.
     #[error("the name {LOCAL} is built in: it stands for the development network on this machine")]
     Local,
     /// No such name.
     #[error(
-        "no network is named {name}; this wallet has {known}. Add it with: smt-node network add {name} URL --genesis-hash HASH"
+        "no network is named {name}; this wallet has {known}. Add it with: smt-node network add \
+         {name} URL --genesis-hash HASH"
     )]
     Unknown {
         /// The requested name.
@@ -130,7 +136,8 @@ pub enum NamesError {
     },
     /// The name stands for another genesis.
     #[error(
-        "{name} is the network with genesis {pinned}. Choose another name, or first run: smt-node network remove {name}"
+        "{name} is the network with genesis {pinned}. Choose another name, or first run: smt-node \
+         network remove {name}"
     )]
     Taken {
         /// The name.
@@ -140,11 +147,15 @@ pub enum NamesError {
     },
     /// Invalid endpoint.
     #[error(
-        "{0:?} is not the URL of an endpoint: expected http://HOST:PORT or https://HOST, of at most {URL_BYTES_MAX} bytes"
+        "{0:?} is not the URL of an endpoint: expected http://HOST:PORT or https://HOST, of at \
+         most {URL_BYTES_MAX} bytes"
     )]
     Url(String),
     /// Too many names or endpoints.
-    #[error("a wallet has at most {NAMES_MAX} networks, and a network at most {ENDPOINTS_MAX} endpoints")]
+    #[error(
+        "a wallet has at most {NAMES_MAX} networks, and a network at most {ENDPOINTS_MAX} \
+         endpoints"
+    )]
     TooMany,
     /// The file has a version that this release cannot read.
     #[error(transparent)]
@@ -191,14 +202,16 @@ impl Names {
         if found.is_some() || name.is_local() {
             return Ok(found);
         }
-        let known: Vec<&str> = self.networks.keys().map(|name| name.0.as_str()).chain([LOCAL]).collect();
+        let known: Vec<&str> =
+            self.networks.keys().map(|name| name.0.as_str()).chain([LOCAL]).collect();
         Err(NamesError::Unknown { name: name.clone(), known: known.join(", ") })
     }
 
     /// The name that this genesis has already, or the first free one for its kind of network.
     fn name_for(&self, network: &Network) -> NetworkName {
-        let is_same =
-            |name: &&NetworkName| self.networks.get(name).is_some_and(|named| named.genesis_hash == network.hash());
+        let is_same = |name: &&NetworkName| {
+            self.networks.get(name).is_some_and(|named| named.genesis_hash == network.hash())
+        };
         if let Some(name) = self.default.iter().chain(self.networks.keys()).find(is_same) {
             return name.clone();
         }
@@ -216,10 +229,11 @@ impl Names {
     }
 }
 
-/// Checks `genesis_file` against `hash`, pins it and names it. Works offline, and repeating it changes nothing.
+/// Checks `genesis_file` against `hash`, pins it and names it. Works offline, and repeating it
+/// changes nothing.
 ///
-/// Without `name`, the network keeps the name that it has, or is called `testnet`, `mainnet` or `devnet`. `endpoints` go before those
-/// already known. The first network becomes the default.
+/// Without `name`, the network keeps the name that it has, or is called `testnet`, `mainnet` or
+/// `devnet`. `endpoints` go before those already known. The first network becomes the default.
 ///
 /// # Errors
 /// [`NamesError`]. The names are then unchanged.
@@ -238,8 +252,11 @@ pub fn save(
         let taken = name.and_then(|name| names.networks.get_key_value(name));
         let ancestors = crate::network::read_genesis(genesis_file, Some(hash))?.0;
         let ancestors = if ancestors.is_development() { &[] } else { ancestors.ancestors() };
-        let is_continued = |named: &Named| ancestors.iter().any(|old| old.genesis_hash == named.genesis_hash);
-        if let Some((name, named)) = taken.filter(|(_, named)| named.genesis_hash != hash && !is_continued(named)) {
+        let is_continued =
+            |named: &Named| ancestors.iter().any(|old| old.genesis_hash == named.genesis_hash);
+        if let Some((name, named)) =
+            taken.filter(|(_, named)| named.genesis_hash != hash && !is_continued(named))
+        {
             return Err(NamesError::Taken { name: name.clone(), pinned: named.genesis_hash });
         }
         let network = Network::pin(wallet_dir, hash, genesis_file)?;
@@ -272,7 +289,8 @@ pub fn make_default(wallet_dir: &Path, name: &NetworkName) -> Result<(), NamesEr
     })
 }
 
-/// Removes a name. The network's pinned genesis and its payments stay, so no seq is ever signed twice.
+/// Removes a name. The network's pinned genesis and its payments stay, so no seq is ever signed
+/// twice.
 ///
 /// # Errors
 /// [`NamesError::Unknown`], [`NamesError::Local`].
@@ -300,13 +318,21 @@ pub fn endpoint(url: &str) -> Result<String, NamesError> {
 }
 
 /// Reads, changes and replaces the file, while other processes wait.
-fn change<T>(wallet_dir: &Path, edit: impl FnOnce(&mut Names) -> Result<T, NamesError>) -> Result<T, NamesError> {
+fn change<T>(
+    wallet_dir: &Path,
+    edit: impl FnOnce(&mut Names) -> Result<T, NamesError>,
+) -> Result<T, NamesError> {
     let lock = || {
         durable::make_dir(wallet_dir)?;
-        let file = File::options().append(true).create(true).mode(0o600).open(wallet_dir.join(LOCK_FILE))?;
+        let file = File::options()
+            .append(true)
+            .create(true)
+            .mode(0o600)
+            .open(wallet_dir.join(LOCK_FILE))?;
         file.lock().map(|()| file)
     };
-    let _lock = lock().map_err(|source| NetworkError::File { path: wallet_dir.to_owned(), source })?;
+    let _lock =
+        lock().map_err(|source| NetworkError::File { path: wallet_dir.to_owned(), source })?;
     let mut names = Names::read(wallet_dir)?;
     let outcome = edit(&mut names)?;
     let path = wallet_dir.join(FILE);
@@ -329,6 +355,7 @@ mod hash_text {
     }
 
     pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Digest, D::Error> {
-        Digest::from_hex(&String::deserialize(from)?).ok_or_else(|| D::Error::custom("expected 64 hex digits"))
+        Digest::from_hex(&String::deserialize(from)?)
+            .ok_or_else(|| D::Error::custom("expected 64 hex digits"))
     }
 }

@@ -1,8 +1,9 @@
 //! The wallet's networks, each identified by its genesis.
 //!
-//! A payment names its network by a 32-bit number, and so does the journal. The first contact pins this number to a
-//! genesis hash and stores the genesis file. Later, an endpoint with the same number but another genesis is refused: a
-//! payment signed for it would be valid in both networks. [`smt_client::Network`] verifies receipts and proofs against it.
+//! A payment names its network by a 32-bit number, and so does the journal. The first contact pins
+//! this number to a genesis hash and stores the genesis file. Later, an endpoint with the same
+//! number but another genesis is refused: a payment signed for it would be valid in both networks.
+//! [`smt_client::Network`] verifies receipts and proofs against it.
 
 use smt_api::schema::NodeInfo;
 use smt_base::durable;
@@ -57,8 +58,9 @@ pub enum NetworkError {
     },
     /// A test network or a network of value whose genesis hash the user has not given.
     #[error(
-        "network {0} is new to this wallet, and is no development network. Get its genesis hash from a source you trust, not from an \
-         endpoint, and run: smt-node network add NAME URL --genesis-hash HASH"
+        "network {0} is new to this wallet, and is no development network. Get its genesis hash \
+         from a source you trust, not from an endpoint, and run: smt-node network add NAME URL \
+         --genesis-hash HASH"
     )]
     Unnamed(NetworkId),
     /// The file has another hash than expected.
@@ -79,8 +81,8 @@ pub enum NetworkError {
     },
     /// The endpoint does not send the genesis file.
     #[error(
-        "the endpoint does not send the genesis file; get it from where the network publishes it and run: \
-         smt-node network add NAME URL --genesis-hash HASH --genesis FILE"
+        "the endpoint does not send the genesis file; get it from where the network publishes it \
+         and run: smt-node network add NAME URL --genesis-hash HASH --genesis FILE"
     )]
     NoFile,
     /// This network is unknown.
@@ -117,11 +119,14 @@ pub enum NetworkError {
     },
 }
 
-/// Advice after [`NetworkError::OtherGenesis`]. Forgetting a network forgets its payments. Where money has value, an
-/// endpoint's claim does not justify that.
+/// Advice after [`NetworkError::OtherGenesis`]. Forgetting a network forgets its payments. Where
+/// money has value, an endpoint's claim does not justify that.
 fn advice(network: NetworkId, is_development: bool) -> String {
     if is_development {
-        format!("If the old network no longer exists, run: smt-node wallet forget --network-id {network}")
+        format!(
+            "If the old network no longer exists, run: smt-node wallet forget --network-id \
+             {network}"
+        )
     } else {
         "Use another endpoint".to_owned()
     }
@@ -142,17 +147,23 @@ pub fn genesis_hash(genesis: &Genesis) -> Result<Digest, NetworkError> {
 ///
 /// # Errors
 /// [`NetworkError::Genesis`] for malformed bytes, [`NetworkError::Hash`] for another hash.
-pub fn read_genesis(bytes: &[u8], wanted: Option<Digest>) -> Result<(Genesis, Digest), NetworkError> {
+pub fn read_genesis(
+    bytes: &[u8],
+    wanted: Option<Digest>,
+) -> Result<(Genesis, Digest), NetworkError> {
     let genesis = Genesis::from_bytes(bytes, MAX_GENESIS_BYTES).map_err(GenesisError::from)?;
     let found = genesis_hash(&genesis)?;
     match wanted {
-        Some(wanted) if wanted != found => Err(NetworkError::Hash { found, wanted: wanted.to_string() }),
+        Some(wanted) if wanted != found => {
+            Err(NetworkError::Hash { found, wanted: wanted.to_string() })
+        }
         _ => Ok((genesis, found)),
     }
 }
 
 impl Network {
-    /// The network that an endpoint names in `info`, checked against the pin, or pinned now. `fetch` gets the genesis with a hash.
+    /// The network that an endpoint names in `info`, checked against the pin, or pinned now.
+    /// `fetch` gets the genesis with a hash.
     pub(crate) fn contact(
         wallet_dir: &Path,
         info: &NodeInfo,
@@ -178,8 +189,15 @@ impl Network {
     /// # Errors
     /// [`NetworkError`].
     pub fn pin(wallet_dir: &Path, hash: Digest, file: &[u8]) -> Result<Network, NetworkError> {
-        let network = Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(GenesisError::from)?.network;
-        adopt(dir_for(wallet_dir, network, hash)?, network, hash, read_genesis(file, Some(hash))?.0, true)
+        let network =
+            Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(GenesisError::from)?.network;
+        adopt(
+            dir_for(wallet_dir, network, hash)?,
+            network,
+            hash,
+            read_genesis(file, Some(hash))?.0,
+            true,
+        )
     }
 
     /// A network contacted before. Works offline.
@@ -242,7 +260,8 @@ impl Network {
             }
             Err(source) => return Err(file_error(&path, source)),
         };
-        let genesis = Genesis::from_bytes(&bytes, MAX_GENESIS_BYTES).map_err(|error| damaged(&path, error))?;
+        let genesis = Genesis::from_bytes(&bytes, MAX_GENESIS_BYTES)
+            .map_err(|error| damaged(&path, error))?;
         genesis.check_shape()?;
         if genesis.file_digest() != file {
             return Err(damaged(&path, "its hash differs from the pinned one"));
@@ -301,7 +320,9 @@ impl Network {
 fn dir_for(wallet_dir: &Path, network: NetworkId, found: Digest) -> Result<PathBuf, NetworkError> {
     let dir = network_dir(wallet_dir, network);
     match Pin::read(&dir)? {
-        Some(Pin { hash: pinned, .. }) if pinned != found => Err(other_genesis(&dir, network, pinned, found)),
+        Some(Pin { hash: pinned, .. }) if pinned != found => {
+            Err(other_genesis(&dir, network, pinned, found))
+        }
         _ => Ok(dir),
     }
 }
@@ -315,8 +336,8 @@ fn other_genesis(dir: &Path, network: NetworkId, pinned: Digest, found: Digest) 
     NetworkError::OtherGenesis { network, pinned, found: found.to_string(), is_development }
 }
 
-/// Checks that the genesis of this hash is of this network, stores it and pins the network. `is_named`: whether the user
-/// knows the hash or the file from another source.
+/// Checks that the genesis of this hash is of this network, stores it and pins the network.
+/// `is_named`: whether the user knows the hash or the file from another source.
 fn adopt(
     dir: PathBuf,
     network: NetworkId,
@@ -338,7 +359,8 @@ fn adopt(
         return Err(other_genesis(&dir, network, pinned.hash, hash));
     }
     let path = dir.join("genesis");
-    durable::replace(&path, &verified.genesis().to_bytes()).map_err(|source| file_error(&path, source))?;
+    durable::replace(&path, &verified.genesis().to_bytes())
+        .map_err(|source| file_error(&path, source))?;
     let news = is_new.then(|| first_contact(&dir, network, hash, is_named));
     Ok(Network { dir, verified, news })
 }
@@ -346,11 +368,21 @@ fn adopt(
 /// The notice about a new network.
 fn first_contact(dir: &Path, network: NetworkId, hash: Digest, is_named: bool) -> String {
     let source = if is_named { "" } else { ", according to the endpoint" };
-    let mut text = format!("network {network} is new to this wallet; its genesis hash is {hash}{source}");
-    let others = dir.parent().and_then(|networks| std::fs::read_dir(networks).ok()).into_iter().flatten().flatten();
-    let others = others.filter(|entry| entry.path() != dir && matches!(Pin::read(&entry.path()), Ok(Some(_))));
+    let mut text =
+        format!("network {network} is new to this wallet; its genesis hash is {hash}{source}");
+    let others = dir
+        .parent()
+        .and_then(|networks| std::fs::read_dir(networks).ok())
+        .into_iter()
+        .flatten()
+        .flatten();
+    let others = others
+        .filter(|entry| entry.path() != dir && matches!(Pin::read(&entry.path()), Ok(Some(_))));
     if others.count() > 0 {
-        text.push_str(". Payments in other networks stay there. `smt-node dev` without --state creates a new network at each start");
+        text.push_str(
+            ". Payments in other networks stay there. `smt-node dev` without --state creates a \
+             new network at each start",
+        );
     }
     text
 }

@@ -1,8 +1,10 @@
 //! Recovery phrases: words from which a key can be derived again.
 //!
-//! [BIP-39] turns the English words into 64 bytes, with an empty BIP-39 passphrase. [SLIP-10] derives an ed25519 key from these, at the
-//! path `m/44'/7564660'/ACCOUNT'`. The coin type is `smt` in ASCII. A key has the same address in all networks, apart from the prefix.
-//! The secret of the account's private payments lies at `m/32'/7564660'/ACCOUNT'`, so neither of the two reveals the other.
+//! [BIP-39] turns the English words into 64 bytes, with an empty BIP-39 passphrase. [SLIP-10]
+//! derives an ed25519 key from these, at the path `m/44'/7564660'/ACCOUNT'`. The coin type is `smt`
+//! in ASCII. A key has the same address in all networks, apart from the prefix. The secret of the
+//! account's private payments lies at `m/32'/7564660'/ACCOUNT'`, so neither of the two reveals the
+//! other.
 //!
 //! [BIP-39]: https://github.com/bitcoin/bips/blob/master/bip-0039.mediawiki
 //! [SLIP-10]: https://github.com/satoshilabs/slips/blob/master/slip-0010.md
@@ -48,10 +50,14 @@ impl Phrase {
     pub fn parse(text: &str) -> Result<Phrase, SecretError> {
         let mut plain = Zeroizing::new(String::with_capacity(text.len()));
         plain.extend(text.nfkd().flat_map(char::to_lowercase));
-        Mnemonic::parse_in_normalized(Language::English, &plain).map(Phrase).map_err(|error| match error {
-            bip39::Error::BadWordCount(count) => SecretError::WordCount(count),
-            bip39::Error::UnknownWord(index) => SecretError::UnknownWord(index.saturating_add(1)),
-            _ => SecretError::Checksum,
+        Mnemonic::parse_in_normalized(Language::English, &plain).map(Phrase).map_err(|error| {
+            match error {
+                bip39::Error::BadWordCount(count) => SecretError::WordCount(count),
+                bip39::Error::UnknownWord(index) => {
+                    SecretError::UnknownWord(index.saturating_add(1))
+                }
+                _ => SecretError::Checksum,
+            }
         })
     }
 
@@ -74,8 +80,8 @@ impl Phrase {
     #[must_use]
     pub fn seeds(&self, account: u32) -> Seeds {
         let seed = Zeroizing::new(self.0.to_seed_normalized(""));
-        let [public, private] =
-            [PATH, PRIVATE_PATH].map(|path| derive(seed.as_slice(), path.into_iter().chain([account])).key);
+        let [public, private] = [PATH, PRIVATE_PATH]
+            .map(|path| derive(seed.as_slice(), path.into_iter().chain([account])).key);
         Seeds { public, private }
     }
 
@@ -106,11 +112,12 @@ struct Extended {
 impl Extended {
     /// The two halves of HMAC-SHA512.
     fn of(secret: &[u8], data: &[&[u8]]) -> Extended {
-        let mut mac = Hmac::<Sha512>::new_from_slice(secret).expect("HMAC takes keys of any length");
+        let mut mac =
+            Hmac::<Sha512>::new_from_slice(secret).expect("HMAC takes keys of any length");
         data.iter().for_each(|part| mac.update(part));
         let both = Zeroizing::new(<[u8; 64]>::from(mac.finalize().into_bytes()));
-        let [key, chain_code] =
-            [both.first_chunk(), both.last_chunk()].map(|half| *half.expect("64 bytes have two halves"));
+        let [key, chain_code] = [both.first_chunk(), both.last_chunk()]
+            .map(|half| *half.expect("64 bytes have two halves"));
         Extended { key: Seed::new(key), chain_code: Zeroizing::new(chain_code) }
     }
 }
@@ -118,7 +125,10 @@ impl Extended {
 /// SLIP-10 for ed25519. Hardens every index of `path`.
 fn derive(seed: &[u8], path: impl IntoIterator<Item = u32>) -> Extended {
     path.into_iter().fold(Extended::of(b"ed25519 seed", &[seed]), |parent, index| {
-        Extended::of(parent.chain_code.as_slice(), &[&[0], parent.key.as_bytes(), &(index | HARDENED).to_be_bytes()])
+        Extended::of(
+            parent.chain_code.as_slice(),
+            &[&[0], parent.key.as_bytes(), &(index | HARDENED).to_be_bytes()],
+        )
     })
 }
 
@@ -128,7 +138,8 @@ mod tests {
     use smt_types::crypto::SecretKey;
     use std::collections::BTreeMap;
 
-    const ABOUT: &str = "abandon abandon abandon abandon abandon abandon abandon abandon abandon abandon abandon about";
+    const ABOUT: &str = "abandon abandon abandon abandon abandon abandon abandon abandon abandon \
+                         abandon abandon about";
 
     fn vectors<const N: usize>(file: &str, fields: [&str; N]) -> Vec<[String; N]> {
         #[derive(serde::Deserialize)]
@@ -136,7 +147,10 @@ mod tests {
             vectors: Vec<BTreeMap<String, String>>,
         }
         let file: File = serde_json::from_str(file).unwrap();
-        file.vectors.into_iter().map(|mut vector| fields.map(|field| vector.remove(field).unwrap())).collect()
+        file.vectors
+            .into_iter()
+            .map(|mut vector| fields.map(|field| vector.remove(field).unwrap()))
+            .collect()
     }
 
     #[test]
@@ -144,7 +158,10 @@ mod tests {
         let vectors = vectors(include_str!("../vectors/bip39.json"), ["entropy", "phrase", "seed"]);
         assert_eq!(vectors.len(), 24);
         for [entropy, words, seed] in vectors {
-            assert_eq!(*Phrase::from_entropy(&hex::decode(&entropy).unwrap()).unwrap().words(), words);
+            assert_eq!(
+                *Phrase::from_entropy(&hex::decode(&entropy).unwrap()).unwrap().words(),
+                words
+            );
             let phrase = Phrase::parse(&words).unwrap();
             assert_eq!(hex::encode(phrase.entropy()), entropy);
             assert_eq!(hex::encode(phrase.0.to_seed_normalized("TREZOR")), seed);
@@ -153,11 +170,14 @@ mod tests {
 
     #[test]
     fn vectors_of_slip10_hold() {
-        let vectors =
-            vectors(include_str!("../vectors/slip10.json"), ["seed", "path", "chain_code", "private", "public"]);
+        let vectors = vectors(
+            include_str!("../vectors/slip10.json"),
+            ["seed", "path", "chain_code", "private", "public"],
+        );
         assert_eq!(vectors.len(), 12);
         for [seed, path, chain_code, private, public] in vectors {
-            let indexes = path.split('/').skip(1).map(|index| index.trim_end_matches('\'').parse().unwrap());
+            let indexes =
+                path.split('/').skip(1).map(|index| index.trim_end_matches('\'').parse().unwrap());
             let found = derive(&hex::decode(seed).unwrap(), indexes);
             assert_eq!(
                 [hex::encode(*found.chain_code), hex::encode(found.key.as_bytes())],
@@ -169,7 +189,8 @@ mod tests {
         }
     }
 
-    /// Computed with Python's `hashlib` and `hmac`. If this changes, phrases no longer recover their keys.
+    /// Computed with Python's `hashlib` and `hmac`. If this changes, phrases no longer recover
+    /// their keys.
     #[test]
     fn path_is_pinned() {
         let key = |account| hex::encode(Phrase::parse(ABOUT).unwrap().key(account).as_bytes());
@@ -180,7 +201,8 @@ mod tests {
     /// Computed in the same way. If this changes, phrases no longer recover their private money.
     #[test]
     fn private_path_is_pinned() {
-        let secret = |account| hex::encode(Phrase::parse(ABOUT).unwrap().seeds(account).private.as_bytes());
+        let secret =
+            |account| hex::encode(Phrase::parse(ABOUT).unwrap().seeds(account).private.as_bytes());
         assert_eq!(secret(0), "ff8583e888eeed5c7a3675722347402c423961e0d3c44ea70a920e439d2f164e");
         assert_eq!(secret(1), "a6cccfeb9a818a7e61ba83a54e412d5b469328b296bccd8f89856f355fd94e7b");
     }

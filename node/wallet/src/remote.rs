@@ -1,7 +1,9 @@
-//! The endpoints of the network that a command uses, behind one [`Connection`] of the client library.
+//! The endpoints of the network that a command uses, behind one [`Connection`] of the client
+//! library.
 //!
-//! A command begins at the first endpoint that is ready, and goes on at the next one if that fails, hangs or is behind. A request tries
-//! each endpoint once, so the user learns at once if none works.
+//! A command begins at the first endpoint that is ready, and goes on at the next one if that fails,
+//! hangs or is behind. A request tries each endpoint once, so the user learns at once if none
+//! works.
 
 use crate::IntoFailure as _;
 use crate::names::{Named, NetworkName};
@@ -10,7 +12,8 @@ use serde_json::{Value, json};
 use smt_api::client::DEFAULTS;
 use smt_api::methods::{self, MethodDef};
 use smt_api::schema::{
-    Account, ByAddress, Empty, Faucet, NetworkKind, NodeInfo, ObjectProofQuery, Readiness, Submitted,
+    Account, ByAddress, Empty, Faucet, NetworkKind, NodeInfo, ObjectProofQuery, Readiness,
+    Submitted,
 };
 use smt_base::output::{Exit, Failure};
 use smt_client::blocking::block_on;
@@ -22,7 +25,8 @@ use std::path::Path;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// The endpoints of a network. The first call connects, so a command that works offline needs none of them.
+/// The endpoints of a network. The first call connects, so a command that works offline needs none
+/// of them.
 #[derive(Clone, Debug)]
 pub struct Remote {
     name: Option<NetworkName>,
@@ -37,14 +41,26 @@ impl Remote {
     /// The node at `url`, or else the development network on this machine.
     #[must_use]
     pub fn new(url: Option<String>) -> Remote {
-        let endpoints = url.filter(|url| !url.is_empty()).map_or_else(OnceLock::new, |url| vec![url].into());
-        Remote { name: None, genesis_hash: None, endpoints, connection: OnceLock::new(), user: OnceLock::new() }
+        let endpoints =
+            url.filter(|url| !url.is_empty()).map_or_else(OnceLock::new, |url| vec![url].into());
+        Remote {
+            name: None,
+            genesis_hash: None,
+            endpoints,
+            connection: OnceLock::new(),
+            user: OnceLock::new(),
+        }
     }
 
     /// A named network. Endpoints with another genesis are never used.
     #[must_use]
     pub fn named(name: NetworkName, Named { genesis_hash, endpoints }: Named) -> Remote {
-        Remote { name: Some(name), genesis_hash: Some(genesis_hash), endpoints: endpoints.into(), ..Remote::new(None) }
+        Remote {
+            name: Some(name),
+            genesis_hash: Some(genesis_hash),
+            endpoints: endpoints.into(),
+            ..Remote::new(None)
+        }
     }
 
     /// The network's name, if it was chosen by one.
@@ -65,12 +81,15 @@ impl Remote {
         self.endpoints.get().is_none()
     }
 
-    /// A second connection, which begins at the first endpoint that is wanted, or else at the first that answers. In that
-    /// case, the number says how many have not answered.
+    /// A second connection, which begins at the first endpoint that is wanted, or else at the first
+    /// that answers. In that case, the number says how many have not answered.
     ///
     /// # Errors
     /// No endpoint answers.
-    pub fn preferring(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> Result<(Remote, usize), Failure> {
+    pub fn preferring(
+        &self,
+        is_wanted: impl Fn(&NodeInfo) -> bool,
+    ) -> Result<(Remote, usize), Failure> {
         let (connection, silent) = self.connect(is_wanted).map_err(Error::into_failure)?;
         Ok((Remote { connection: connection.into(), ..self.clone() }, silent))
     }
@@ -104,13 +123,18 @@ impl Remote {
         Ok(endpoints.get(index).expect("the connection was made with these endpoints"))
     }
 
-    /// The endpoint's network, checked against the wallet's pin, or pinned now. From then on, no endpoint of another network is used.
+    /// The endpoint's network, checked against the wallet's pin, or pinned now. From then on, no
+    /// endpoint of another network is used.
     ///
     /// `wanted`: the genesis hash from another source, if the user has one.
     ///
     /// # Errors
     /// [`NetworkError`].
-    pub fn network(&self, wallet_dir: &Path, wanted: Option<Digest>) -> Result<Network, NetworkError> {
+    pub fn network(
+        &self,
+        wallet_dir: &Path,
+        wanted: Option<Digest>,
+    ) -> Result<Network, NetworkError> {
         let info = self.request::<methods::GetNodeInfo>(&Empty {})?;
         let network = Network::contact(wallet_dir, &info, wanted, |hash| self.genesis(hash))?;
         self.connection()?.set_network((*network).clone())?;
@@ -146,15 +170,17 @@ impl Remote {
         self.request::<M>(params).map_err(Error::into_failure)
     }
 
-    /// Asks the faucet for money, and returns its reply. It makes a single attempt, because a second one could be paid too.
+    /// Asks the faucet for money, and returns its reply. It makes a single attempt, because a
+    /// second one could be paid too.
     ///
     /// # Errors
     /// The endpoint's error.
     pub fn call_faucet(&self, request: &Faucet) -> Result<Submitted, Failure> {
         let connection = self.connection().map_err(Error::into_failure)?;
-        let reply =
-            block_on(connection.call_once(methods::CallFaucet::NAME, &json!(request))).map_err(Error::into_failure)?;
-        let malformed = |_| Failure::text(Exit::Failed, "not_a_node", "the faucet's reply is malformed");
+        let reply = block_on(connection.call_once(methods::CallFaucet::NAME, &json!(request)))
+            .map_err(Error::into_failure)?;
+        let malformed =
+            |_| Failure::text(Exit::Failed, "not_a_node", "the faucet's reply is malformed");
         serde_json::from_value(reply).map_err(malformed)
     }
 
@@ -174,7 +200,8 @@ impl Remote {
         self.call::<methods::GetAccount>(&ByAddress { address: address.into() })
     }
 
-    /// The value at `key` of an object's state, proven under the returned header, which the object's committee has signed.
+    /// The value at `key` of an object's state, proven under the returned header, which the
+    /// object's committee has signed.
     ///
     /// # Errors
     /// The node's error, or `proof_refused`.
@@ -184,7 +211,8 @@ impl Remote {
         object: &Address,
         key: &[u8],
     ) -> Result<(Option<Vec<u8>>, SnapshotHeader), Failure> {
-        let query = ObjectProofQuery { object: network.show(object).into(), key: key.to_vec().into() };
+        let query =
+            ObjectProofQuery { object: network.show(object).into(), key: key.to_vec().into() };
         let reply = json!(self.call::<methods::GetObjectProof>(&query)?);
         let endpoint = Round::new(&self.connection().map_err(Error::into_failure)?);
         let proven = block_on(network.object_value(&endpoint, object, key, &reply));
@@ -204,7 +232,12 @@ impl Remote {
     ) -> Result<Payment, Failure> {
         let endpoint = Round::new(&self.connection().map_err(Error::into_failure)?);
         let payment = (id, smt_client::Address::new(network.hrp(), object));
-        let reply = block_on(await_reply(&endpoint, network, payment, Patience::new(Progress::Credited, timeout)));
+        let reply = block_on(await_reply(
+            &endpoint,
+            network,
+            payment,
+            Patience::new(Progress::Credited, timeout),
+        ));
         reply.map_err(Error::into_failure)
     }
 
@@ -220,10 +253,14 @@ impl Remote {
         Ok(self.endpoints.get_or_init(|| vec![url.to_owned()]))
     }
 
-    fn connect(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> smt_client::Result<(Connection, usize)> {
+    fn connect(
+        &self,
+        is_wanted: impl Fn(&NodeInfo) -> bool,
+    ) -> smt_client::Result<(Connection, usize)> {
         let endpoints = self.endpoints()?;
         if let Some(name) = self.name.as_ref().filter(|_| endpoints.is_empty()) {
-            let text = format!("network {name} has no endpoint; name one with --network {name} --rpc URL");
+            let text =
+                format!("network {name} has no endpoint; name one with --network {name} --rpc URL");
             return Err(Error::new("not_a_node", text));
         }
         let mut builder = Connection::builder(endpoints);
@@ -231,13 +268,15 @@ impl Remote {
             builder = builder.genesis(hash);
         }
         let connection = builder.build()?;
-        let is_wanted = |info: &Value| serde_json::from_value(info.clone()).is_ok_and(|info| is_wanted(&info));
+        let is_wanted =
+            |info: &Value| serde_json::from_value(info.clone()).is_ok_and(|info| is_wanted(&info));
         block_on(connection.prefer(is_wanted)).map(|silent| (connection.clone(), silent))
     }
 }
 
-/// What `local` stands for: of the nodes at `urls`, the last started one of a development network. A node that has joined another kind of
-/// network may use the same ports, but that network is reached only by its name or its URL.
+/// What `local` stands for: of the nodes at `urls`, the last started one of a development network.
+/// A node that has joined another kind of network may use the same ports, but that network is
+/// reached only by its name or its URL.
 ///
 /// # Errors
 /// `unreachable` if there is none.
@@ -249,7 +288,8 @@ pub fn local<'a>(urls: &[&'a str]) -> smt_client::Result<&'a str> {
     let last_started = urls.iter().filter_map(|url| Some((uptime(url)?, *url))).min();
     last_started.map(|(_, url)| url).ok_or_else(|| {
         let text = format!(
-            "no development network answers at {}; start one with `smt-node dev`, or choose another with --network NAME or --rpc URL",
+            "no development network answers at {}; start one with `smt-node dev`, or choose \
+             another with --network NAME or --rpc URL",
             urls.join(" or ")
         );
         Error { retryable: true, ..Error::new("unreachable", text) }

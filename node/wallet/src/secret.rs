@@ -1,5 +1,5 @@
-//! Reads secrets from a terminal, a file, a file descriptor or standard input. Never from the command line or the
-//! environment, which other processes can read.
+//! Reads secrets from a terminal, a file, a file descriptor or standard input. Never from the
+//! command line or the environment, which other processes can read.
 
 use smt_base::durable::{self, MOUNTED_SECRETS};
 use smt_base::text::{self, NotText};
@@ -44,11 +44,14 @@ impl Seed {
     /// Reads 64 hex digits, which may follow `0x`, with white space around them.
     ///
     /// # Errors
-    /// [`SecretError::NotHex`] or [`SecretError::NotASeed`] for anything else; the text is not part of the error.
+    /// [`SecretError::NotHex`] or [`SecretError::NotASeed`] for anything else; the text is not part
+    /// of the error.
     pub fn from_hex(text: &str) -> Result<Seed, SecretError> {
         let mut bytes = Zeroizing::new([0u8; 32]);
         let text = text::without_0x(text.trim());
-        if let Some((_, place)) = text.chars().zip(1..).find(|(character, _)| !character.is_ascii_hexdigit()) {
+        if let Some((_, place)) =
+            text.chars().zip(1..).find(|(character, _)| !character.is_ascii_hexdigit())
+        {
             return Err(SecretError::NotHex { place });
         }
         match hex::decode_to_slice(text, bytes.as_mut()) {
@@ -70,7 +73,8 @@ impl std::fmt::Debug for Seed {
     }
 }
 
-/// The two secrets that a recovery phrase gives an account. An application that gets the public one cannot touch private money.
+/// The two secrets that a recovery phrase gives an account. An application that gets the public one
+/// cannot touch private money.
 #[derive(Clone, Debug)]
 pub struct Seeds {
     /// Signs public payments and calls.
@@ -115,10 +119,15 @@ pub enum SecretError {
     #[error("a recovery phrase has 12, 15, 18, 21 or 24 words, but this one has {0}")]
     WordCount(usize),
     /// The word at this position, counted from 1, is unknown.
-    #[error("word {0} of the recovery phrase is not in the English list of BIP-39; check its spelling")]
+    #[error(
+        "word {0} of the recovery phrase is not in the English list of BIP-39; check its spelling"
+    )]
     UnknownWord(usize),
     /// The words do not fit together.
-    #[error("the recovery phrase has a wrong checksum: a word is wrong, or the words are in another order")]
+    #[error(
+        "the recovery phrase has a wrong checksum: a word is wrong, or the words are in another \
+         order"
+    )]
     Checksum,
     /// Others can read the secret.
     #[error("others can read {path}; run: chmod 600 {path}. If it is mounted read-only, set {MOUNTED_SECRETS}=true", path = .0.display())]
@@ -149,7 +158,8 @@ pub enum SecretError {
 /// Where a key's passphrase comes from; by default the terminal.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct PassphraseSource {
-    /// Read the passphrase from this open file descriptor, up to the end of the line. Overrides --passphrase-file
+    /// Read the passphrase from this open file descriptor, up to the end of the line. Overrides
+    /// --passphrase-file
     #[arg(long, value_name = "N")]
     pub passphrase_fd: Option<u16>,
     /// Read the passphrase from the first line of this file, which only you may be able to read
@@ -178,7 +188,9 @@ impl PassphraseSource {
             Some(passphrase) => passphrase,
             None => {
                 let first = prompt("the passphrase", &format!("New passphrase for key {name}: "))?;
-                if first.len() >= PASSPHRASE_BYTES_MIN && prompt("the passphrase", "The same again: ")? != first {
+                if first.len() >= PASSPHRASE_BYTES_MIN
+                    && prompt("the passphrase", "The same again: ")? != first
+                {
                     return Err(SecretError::Differ);
                 }
                 first
@@ -192,7 +204,8 @@ impl PassphraseSource {
 
     fn read_given(&self) -> Result<Option<Passphrase>, SecretError> {
         let path = match (&self.passphrase_fd, &self.passphrase_file) {
-            // The descriptor is opened again by its name: taking over a raw number cannot be done safely.
+            // The descriptor is opened again by its name: taking over a raw number cannot be done
+            // safely.
             (Some(number), _) => PathBuf::from(format!("/dev/fd/{number}")),
             (None, Some(path)) => path.clone(),
             (None, None) => return Ok(None),
@@ -213,7 +226,8 @@ pub fn read_seed(path: &Path) -> Result<Seed, SecretError> {
     Seed::from_hex(&read_input(path, KEY_FILE_BYTES_MAX)?)
 }
 
-/// The text of a recovery phrase: from `path`, from standard input if that is `-`, or else from the terminal, without echo.
+/// The text of a recovery phrase: from `path`, from standard input if that is `-`, or else from the
+/// terminal, without echo.
 ///
 /// # Errors
 /// [`SecretError`]; also if others than the owner can read the file.
@@ -233,7 +247,11 @@ pub fn prompt_seed() -> Result<Seed, SecretError> {
 }
 
 fn read_input(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> {
-    if path == Path::new("-") { bounded_text(io::stdin().lock(), "standard input", max) } else { read_text(path, max) }
+    if path == Path::new("-") {
+        bounded_text(io::stdin().lock(), "standard input", max)
+    } else {
+        read_text(path, max)
+    }
 }
 
 fn read_text(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> {
@@ -247,9 +265,14 @@ fn read_text(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> 
     bounded_text(File::open(path).map_err(fault)?, name, max)
 }
 
-fn bounded_text(source: impl io::Read, from: &str, max: usize) -> Result<Zeroizing<String>, SecretError> {
+fn bounded_text(
+    source: impl io::Read,
+    from: &str,
+    max: usize,
+) -> Result<Zeroizing<String>, SecretError> {
     let bytes = Zeroizing::new(
-        durable::read_from(source, max).map_err(|source| SecretError::Read { from: from.to_owned(), source })?,
+        durable::read_from(source, max)
+            .map_err(|source| SecretError::Read { from: from.to_owned(), source })?,
     );
     match text::decode(&bytes) {
         Ok(text) => Ok(Zeroizing::new(text.to_owned())),
@@ -258,7 +281,8 @@ fn bounded_text(source: impl io::Read, from: &str, max: usize) -> Result<Zeroizi
 }
 
 fn prompt(what: &'static str, text: &str) -> Result<Zeroizing<String>, SecretError> {
-    // The prompt goes to the controlling terminal itself, so standard output stays clean for --json.
+    // The prompt goes to the controlling terminal itself, so standard output stays clean for
+    // --json.
     if !io::stdin().is_terminal() && File::open("/dev/tty").is_err() {
         return Err(SecretError::NoTerminal(what));
     }
@@ -337,7 +361,10 @@ mod tests {
         assert_eq!(format!("{seed:?}"), "Seed(…)");
         for bad in ["", "0f", &"0g".repeat(32), &"0f".repeat(33)] {
             let error = Seed::from_hex(bad).unwrap_err();
-            assert!(matches!(error, SecretError::NotASeed { .. } | SecretError::NotHex { place: 2 }));
+            assert!(matches!(
+                error,
+                SecretError::NotASeed { .. } | SecretError::NotHex { place: 2 }
+            ));
             assert!(bad.is_empty() || !error.to_string().contains("0f"));
         }
     }

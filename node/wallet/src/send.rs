@@ -1,4 +1,5 @@
-//! Sends payments for a command: the blocking form of [`smt_client::send::Sender`], over a command's connection.
+//! Sends payments for a command: the blocking form of [`smt_client::send::Sender`], over a
+//! command's connection.
 
 use crate::failure::printable;
 use crate::network::Network;
@@ -43,7 +44,12 @@ impl<'a> Sender<'a> {
     ///
     /// # Errors
     /// [`SendError`]; the variants say whether something was signed.
-    pub fn send(&self, key: &SecretKey, request: &Request, patience: Patience) -> Result<Sent, SendError> {
+    pub fn send(
+        &self,
+        key: &SecretKey,
+        request: &Request,
+        patience: Patience,
+    ) -> Result<Sent, SendError> {
         block_on(self.rules(&self.endpoint()?).send(&Key::from(key.clone()), request, patience))
     }
 
@@ -64,7 +70,8 @@ impl<'a> Sender<'a> {
     }
 
     fn endpoint(&self) -> Result<Printable, SendError> {
-        let connection = self.remote.connection().map_err(|error| SendError::Call(printable(error)))?;
+        let connection =
+            self.remote.connection().map_err(|error| SendError::Call(printable(error)))?;
         Ok(Printable(Round::new(&connection)))
     }
 
@@ -82,7 +89,9 @@ impl Endpoint for Printable {
         Box::pin(async move {
             let mut reply = self.0.ask(query).await.map_err(printable);
             // A proxy may answer with a page of its own, and still have passed the payment on.
-            if let (Query::Submit(..) | Query::SubmitAll(..) | Query::Outcome(..), Err(error)) = (query, &mut reply) {
+            if let (Query::Submit(..) | Query::SubmitAll(..) | Query::Outcome(..), Err(error)) =
+                (query, &mut reply)
+            {
                 error.retryable |= error.is(&["not_a_node"]);
             }
             reply
@@ -94,12 +103,15 @@ impl Endpoint for Printable {
     }
 }
 
-/// The last line of a payment's report, with its line feed in front. It is empty unless an earlier command has made the payment.
+/// The last line of a payment's report, with its line feed in front. It is empty unless an earlier
+/// command has made the payment.
 #[must_use]
 pub fn resumed(is_resumed: bool, has_idempotency_key: bool) -> &'static str {
     match (is_resumed, has_idempotency_key) {
         (true, false) => "\nthis continued an earlier command; to pay again, repeat the command",
-        (true, true) => "\nan earlier command with this idempotency key has signed it; nothing more was paid",
+        (true, true) => {
+            "\nan earlier command with this idempotency key has signed it; nothing more was paid"
+        }
         (false, _) => "",
     }
 }

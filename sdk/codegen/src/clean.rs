@@ -1,7 +1,9 @@
 //! Makes a description fit to be written as code.
 
 use crate::library::Library;
-use smt_ledger::objects::{self, Case, Description, FieldKind, Method, MethodKind, Named, Plain, Type};
+use smt_ledger::objects::{
+    self, Case, Description, FieldKind, Method, MethodKind, Named, Plain, Type,
+};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use unicode_normalization::UnicodeNormalization as _;
@@ -19,11 +21,13 @@ pub(super) struct Rules {
     pub(super) parameters: &'static str,
     /// A tuple of another length becomes a record.
     pub(super) tuples: RangeInclusive<usize>,
-    /// Whether any value can be a key. If not, a set or a map with other keys than [`is_key`] allows becomes a list.
+    /// Whether any value can be a key. If not, a set or a map with other keys than [`is_key`]
+    /// allows becomes a list.
     pub(super) takes_any_key: bool,
 }
 
-/// All its names are identifiers. Its texts are one line each, in which a language still has to escape the end of a comment.
+/// All its names are identifiers. Its texts are one line each, in which a language still has to
+/// escape the end of a comment.
 pub(super) struct Program {
     pub(super) name: String,
     pub(super) text: String,
@@ -41,7 +45,8 @@ pub(super) struct Program {
 
 /// A declared event.
 pub(super) struct Event {
-    /// As the program emits it. It has only ASCII letters, digits and `_`, so it can stand between quotes.
+    /// As the program emits it. It has only ASCII letters, digits and `_`, so it can stand between
+    /// quotes.
     pub(super) name: String,
     /// The client's method that follows it: `on_posted`, or `onPosted`.
     pub(super) method: String,
@@ -58,22 +63,31 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
         name: names.free((rules.spell)(&method.name)),
         text: line(&method.text),
         returns: types.clean(&method.returns),
-        arguments: types.members(&method.arguments, if method.payable { &paying } else { rules.parameters }),
+        arguments: types
+            .members(&method.arguments, if method.payable { &paying } else { rules.parameters }),
         payable: method.payable && method.kind == MethodKind::Mutator,
         ..*method
     };
     let methods = of.methods.iter().filter(|method| method.is_listed()).map(method).collect();
     let event = |event: &objects::Event| Event {
-        name: event.name.chars().filter(|letter| letter.is_ascii_alphanumeric() || *letter == '_').collect(),
+        name: event
+            .name
+            .chars()
+            .filter(|letter| letter.is_ascii_alphanumeric() || *letter == '_')
+            .collect(),
         method: names.free((rules.spell)(&format!("on_{}", event.name))),
         text: line(&event.text),
         of: types.clean(&event.of),
     };
     let events = of.events.iter().map(event).collect();
-    let presence = of.state.iter().find(|field| field.kind == FieldKind::Presence).map(|field| Named {
-        name: names.free_of([field.name.clone(), format!("{}_presence", field.name)].map(|name| (rules.spell)(&name))),
-        of: types.clean(&field.of),
-    });
+    let presence =
+        of.state.iter().find(|field| field.kind == FieldKind::Presence).map(|field| Named {
+            name: names.free_of(
+                [field.name.clone(), format!("{}_presence", field.name)]
+                    .map(|name| (rules.spell)(&name)),
+            ),
+            of: types.clean(&field.of),
+        });
     let taken = format!("{} cls connection near program signer", rules.parameters);
     let init = of.init().map(|init| types.members(&init.arguments, &taken)).unwrap_or_default();
     let create = (names.free_of(["create", "create_object"].map(rules.spell)), init);
@@ -95,7 +109,9 @@ impl Types<'_> {
         }
         let clean = match of {
             Type::Plain(_) | Type::Bytes { .. } => of.clone(),
-            Type::Array { array, len } => Type::Array { array: self.clean(array).into(), len: *len },
+            Type::Array { array, len } => {
+                Type::Array { array: self.clean(array).into(), len: *len }
+            }
             Type::Set { set } => match self.clean(set) {
                 item if self.rules.takes_any_key || is_key(&item) => Type::Set { set: item.into() },
                 item => Type::List { list: item.into() },
@@ -112,7 +128,10 @@ impl Types<'_> {
                 Type::Tuple { tuple: tuple.iter().map(|part| self.clean(part)).collect() }
             }
             Type::Tuple { tuple } => {
-                let part = |(place, of): (usize, &Type)| Named { name: format!("part{place}"), of: of.clone() };
+                let part = |(place, of): (usize, &Type)| Named {
+                    name: format!("part{place}"),
+                    of: of.clone(),
+                };
                 self.record("Tuple", &tuple.iter().enumerate().map(part).collect::<Vec<_>>())
             }
             Type::Record { record, fields } => self.record(record, fields),
@@ -131,9 +150,11 @@ impl Types<'_> {
     /// Unnamed fields keep their numbers.
     fn case(&mut self, case: &Case, names: &mut Names) -> Case {
         let fields = match case.is_tuple() {
-            true => {
-                case.fields.iter().map(|Named { name, of }| Named { name: name.clone(), of: self.clean(of) }).collect()
-            }
+            true => case
+                .fields
+                .iter()
+                .map(|Named { name, of }| Named { name: name.clone(), of: self.clean(of) })
+                .collect(),
             false => self.members(&case.fields, ""),
         };
         Case { name: names.free(pascal(&case.name)), fields }
@@ -196,8 +217,9 @@ impl Names {
     }
 }
 
-/// The name in the form in which compilers compare it, without what one of them refuses. It comes after the spelling, because a change of
-/// case can bring in a newer letter, or a sequence that is not normalised.
+/// The name in the form in which compilers compare it, without what one of them refuses. It comes
+/// after the spelling, because a change of case can bring in a newer letter, or a sequence that is
+/// not normalised.
 fn identifier(name: &str) -> String {
     let name: String = name.chars().filter(|letter| letter.is_xid_continue()).nfkc().collect();
     if name.starts_with(char::is_xid_start) { name } else { format!("X{name}") }
@@ -246,7 +268,8 @@ pub(super) fn snake(name: &str) -> String {
     all.to_lowercase()
 }
 
-/// The text with single spaces, and without the characters that control a terminal or the direction of writing.
+/// The text with single spaces, and without the characters that control a terminal or the direction
+/// of writing.
 fn line(text: &str) -> String {
     let is_gap = |letter: char| {
         letter.is_whitespace()
@@ -256,7 +279,8 @@ fn line(text: &str) -> String {
     text.split(is_gap).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
-/// Whether these are the fields of the SDK's `PageRange`. The libraries have that type, so that they can walk the pages of any program.
+/// Whether these are the fields of the SDK's `PageRange`. The libraries have that type, so that
+/// they can walk the pages of any program.
 pub(super) fn is_page_range(fields: &[Named]) -> bool {
     matches!(fields, [after, until, Named { name, of: Type::Plain(Plain::U32) }]
         if is_cursor(after, "after") && is_cursor(until, "until") && name == "limit")
@@ -265,17 +289,26 @@ pub(super) fn is_page_range(fields: &[Named]) -> bool {
 /// The type of the items, if these are the fields of the SDK's `Page`.
 pub(super) fn page_item(fields: &[Named]) -> Option<&Type> {
     match fields {
-        [Named { name, of: Type::List { list } }, next] if name == "items" && is_cursor(next, "next") => Some(list),
+        [Named { name, of: Type::List { list } }, next]
+            if name == "items" && is_cursor(next, "next") =>
+        {
+            Some(list)
+        }
         _ => None,
     }
 }
 
 fn is_cursor(field: &Named, name: &str) -> bool {
-    field.name == name && matches!(&field.of, Type::Option { option } if **option == Type::Plain(Plain::Bytes))
+    field.name == name
+        && matches!(&field.of, Type::Option { option } if **option == Type::Plain(Plain::Bytes))
 }
 
 /// Writes each item, with a separator between them.
-pub(super) fn each<T>(items: impl IntoIterator<Item = T>, separator: &str, write: impl Fn(T) -> String) -> String {
+pub(super) fn each<T>(
+    items: impl IntoIterator<Item = T>,
+    separator: &str,
+    write: impl Fn(T) -> String,
+) -> String {
     items.into_iter().map(write).collect::<Vec<_>>().join(separator)
 }
 
@@ -285,8 +318,21 @@ mod tests {
 
     #[test]
     fn names_become_identifiers() {
-        let names = ["set_name", "r#type", "__proto__", "", "_1", "élan_vital", "SensorLog", "a();b", "ｉｆ"];
-        assert_eq!(names.map(camel), ["setName", "type", "proto", "x", "x1", "élanVital", "SensorLog", "aB", "if"]);
+        let names = [
+            "set_name",
+            "r#type",
+            "__proto__",
+            "",
+            "_1",
+            "élan_vital",
+            "SensorLog",
+            "a();b",
+            "ｉｆ",
+        ];
+        assert_eq!(
+            names.map(camel),
+            ["setName", "type", "proto", "x", "x1", "élanVital", "SensorLog", "aB", "if"]
+        );
         assert_eq!(
             names.map(snake),
             ["set_name", "type", "proto", "x", "x_1", "élan_vital", "sensor_log", "a_b", "if"]
@@ -296,7 +342,8 @@ mod tests {
     #[test]
     fn names_have_only_what_every_compiler_takes() {
         let free = |name| Names::new("").free(pascal(name));
-        // Alphabetic but in no identifier; a mark that cannot begin one; a joiner and a letter that Python 3.11 does not take.
+        // Alphabetic but in no identifier; a mark that cannot begin one; a joiner and a letter that
+        // Python 3.11 does not take.
         let names = ["a\u{1f150}b", "\u{93e}a", "a\u{200d}b", "a\u{31350}b"];
         assert_eq!(names.map(free), ["AB", "X\u{93e}a", "AB", "AB"]);
         assert_eq!(free("\u{264}1"), "X1", "its capital came with Unicode 16");

@@ -1,7 +1,8 @@
 //! The copy of the Rust client, for projects without a registry.
 //!
-//! `smt-client` verifies receipts with the node's own crates, so the copy has these in folders of its own. Their manifests inherit from this
-//! project's workspace. Those of the copy must stand alone, because the copy may become part of the user's workspace.
+//! `smt-client` verifies receipts with the node's own crates, so the copy has these in folders of
+//! its own. Their manifests inherit from this project's workspace. Those of the copy must stand
+//! alone, because the copy may become part of the user's workspace.
 
 use toml::{Table, Value};
 
@@ -23,9 +24,10 @@ const SETTINGS: &str = "[lib]\ntest = false\ndoctest = false\n";
 pub fn rust_library() -> Vec<(String, Vec<u8>)> {
     let workspace = table(&parse(WORKSPACE), "workspace");
     let copy = |&(path, content): &(&str, &[u8])| match path.strip_suffix("/Cargo.toml") {
-        Some(folder) => {
-            (path.to_owned(), standalone(&parse(&String::from_utf8_lossy(content)), &workspace, folder).into_bytes())
-        }
+        Some(folder) => (
+            path.to_owned(),
+            standalone(&parse(&String::from_utf8_lossy(content)), &workspace, folder).into_bytes(),
+        ),
         None => (path.to_owned(), content.to_owned()),
     };
     FILES.iter().chain(&LICENCES).map(copy).collect()
@@ -35,7 +37,9 @@ pub fn rust_library() -> Vec<(String, Vec<u8>)> {
 fn standalone(manifest: &Table, workspace: &Table, folder: &str) -> String {
     let inherited = |section: &str| -> Table {
         let (own, common) = (table(manifest, section), table(workspace, section));
-        own.into_iter().map(|(name, value)| (name.clone(), inherit(value, common.get(&name)))).collect()
+        own.into_iter()
+            .map(|(name, value)| (name.clone(), inherit(value, common.get(&name))))
+            .collect()
     };
     let (mut package, mut dependencies) = (inherited("package"), inherited("dependencies"));
     package.remove("include");
@@ -46,20 +50,28 @@ fn standalone(manifest: &Table, workspace: &Table, folder: &str) -> String {
             *path = format!("{up}{name}").into();
         }
     }
-    let sections = [("package", package), ("dependencies", dependencies), ("features", table(manifest, "features"))];
-    let sections = sections.map(|(name, section)| Table::from_iter([(name.to_owned(), section.into())]).to_string());
+    let sections = [
+        ("package", package),
+        ("dependencies", dependencies),
+        ("features", table(manifest, "features")),
+    ];
+    let sections = sections
+        .map(|(name, section)| Table::from_iter([(name.to_owned(), section.into())]).to_string());
     format!("{}\n{SETTINGS}", sections.join("\n"))
 }
 
 /// The workspace's value in place of `workspace = true`. A dependency can add features to it.
 fn inherit(own: Value, common: Option<&Value>) -> Value {
     let Some(common) = common.filter(|_| own.get("workspace").is_some()) else { return own };
-    let features = |of: &Value| of.get("features").and_then(Value::as_array).cloned().unwrap_or_default();
+    let features =
+        |of: &Value| of.get("features").and_then(Value::as_array).cloned().unwrap_or_default();
     if features(&own).is_empty() {
         return common.clone();
     }
-    let mut merged =
-        common.as_table().cloned().unwrap_or_else(|| Table::from_iter([("version".into(), common.clone())]));
+    let mut merged = common
+        .as_table()
+        .cloned()
+        .unwrap_or_else(|| Table::from_iter([("version".into(), common.clone())]));
     merged.insert("features".into(), [features(common), features(&own)].concat().into());
     merged.into()
 }
@@ -80,10 +92,15 @@ mod tests {
     fn the_copy_has_every_crate_that_it_names_and_inherits_nothing() {
         let files = rust_library();
         let has = |path: String| files.iter().any(|(found, _)| *found == path);
-        for (folder, text) in files.iter().filter_map(|(path, text)| Some((path.strip_suffix("/Cargo.toml")?, text))) {
+        for (folder, text) in
+            files.iter().filter_map(|(path, text)| Some((path.strip_suffix("/Cargo.toml")?, text)))
+        {
             let text = str::from_utf8(text).unwrap();
             assert!(has(format!("{folder}/src/lib.rs")) && !text.contains("workspace"), "{text}");
-            for (name, _) in table(&parse(text), "dependencies").iter().filter(|(_, of)| of.get("path").is_some()) {
+            for (name, _) in table(&parse(text), "dependencies")
+                .iter()
+                .filter(|(_, of)| of.get("path").is_some())
+            {
                 assert!(has(format!("smt-client/{name}/Cargo.toml")), "add {name} to build.rs");
             }
         }
@@ -93,10 +110,17 @@ mod tests {
     fn the_copy_has_every_file_that_its_sources_embed() {
         let files = rust_library();
         for (path, content) in &files {
-            let (folder, source) = (path.rsplit_once('/').unwrap().0, String::from_utf8_lossy(content));
-            for rest in ["include_bytes!(\"", "include_str!(\""].iter().flat_map(|call| source.split(call).skip(1)) {
+            let (folder, source) =
+                (path.rsplit_once('/').unwrap().0, String::from_utf8_lossy(content));
+            for rest in ["include_bytes!(\"", "include_str!(\""]
+                .iter()
+                .flat_map(|call| source.split(call).skip(1))
+            {
                 let embedded = format!("{folder}/{}", rest.split('"').next().unwrap());
-                assert!(files.iter().any(|(found, _)| *found == embedded), "let build.rs copy {embedded}");
+                assert!(
+                    files.iter().any(|(found, _)| *found == embedded),
+                    "let build.rs copy {embedded}"
+                );
             }
         }
     }

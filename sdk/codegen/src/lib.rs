@@ -1,7 +1,7 @@
 //! Writes the client of an object from the description of its program.
 //!
-//! Anybody can publish a description. So the languages never see one as it came: [`clean`] makes every name an identifier that is not
-//! taken, and every text one line.
+//! Anybody can publish a description. So the languages never see one as it came: [`clean`] makes
+//! every name an identifier that is not taken, and every text one line.
 
 mod clean;
 mod crates;
@@ -69,15 +69,19 @@ mod tests {
         [(Language::Typescript, "ts"), (Language::Python, "py"), (Language::Rust, "rs")];
 
     fn awkward() -> Description {
-        Description::read(&std::fs::read_to_string(format!("{FOLDER}/awkward.json")).unwrap()).unwrap()
+        Description::read(&std::fs::read_to_string(format!("{FOLDER}/awkward.json")).unwrap())
+            .unwrap()
     }
 
-    /// `node/../cases/generated.test.ts` runs two of these clients, and the example `cases` of `smt-client` compiles the third.
+    /// `node/../cases/generated.test.ts` runs two of these clients, and the example `cases` of
+    /// `smt-client` compiles the third.
     #[test]
     fn the_clients_of_a_hostile_program_are_as_kept() {
         for (language, ending) in LANGUAGES {
-            let (code, path) =
-                (generate(language, &awkward(), Library::Copy).code, format!("{FOLDER}/awkward.{ending}"));
+            let (code, path) = (
+                generate(language, &awkward(), Library::Copy).code,
+                format!("{FOLDER}/awkward.{ending}"),
+            );
             if std::env::var_os("SMT_UPDATE").is_some() {
                 std::fs::write(&path, &code).unwrap();
             }

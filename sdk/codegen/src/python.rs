@@ -8,15 +8,18 @@ pub(super) const RULES: Rules = Rules {
     types: "Address Answer Dict False List Literal None Set SharedObject True Tuple",
     cases: "",
     // Every class has `mro`, which a dataclass would take for the field's default.
-    members: "and as assert async await bool break bytes class continue def del elif else except finally float for from global if \
-        import in int is lambda mro nonlocal not or pass raise return self smt_client str try while with yield",
-    methods: "ask change change_paying events object_address operations proof_of simulate simulate_change",
+    members: "and as assert async await bool break bytes class continue def del elif else except \
+              finally float for from global if import in int is lambda mro nonlocal not or pass \
+              raise return self smt_client str try while with yield",
+    methods: "ask change change_paying events object_address operations proof_of simulate \
+              simulate_change",
     parameters: "t timeout",
     tuples: 0..=usize::MAX,
     takes_any_key: false,
 };
 
-/// With `List` and `Tuple`, a method can have the name `list`. The library's other names are qualified, so a record can be an `Event`.
+/// With `List` and `Tuple`, a method can have the name `list`. The library's other names are
+/// qualified, so a record can be an `Event`.
 const IMPORTS: &str = "from __future__ import annotations
 
 from dataclasses import dataclass
@@ -55,11 +58,16 @@ const ASYNCIO: Manner = Manner {
 };
 
 /// The code is the same for the package and for a copy: Python finds either as `smt_client`.
-pub(super) fn write(Program { name, text, types, methods, events, create, presence, .. }: &Program) -> String {
+pub(super) fn write(
+    Program { name, text, types, methods, events, create, presence, .. }: &Program,
+) -> String {
     let class = |name: &str, manner: &Manner| {
         // These come first, because a method could hide their decorators.
-        let first = constructor(name, create, manner) + &each(presence, "", |of| presence_field(of, manner));
-        let members = first + &each(methods, "", |of| method(of, manner)) + &each(events, "", |of| event(of, manner));
+        let first = constructor(name, create, manner)
+            + &each(presence, "", |of| presence_field(of, manner));
+        let members = first
+            + &each(methods, "", |of| method(of, manner))
+            + &each(events, "", |of| event(of, manner));
         format!("\n\nclass {name}({}):\n{}", manner.base, block(comment(text, "    ") + &members))
     };
     let mut names = Names::new(&format!("{} {name} {}", RULES.types, each(types, " ", shown)));
@@ -68,16 +76,28 @@ pub(super) fn write(Program { name, text, types, methods, events, create, presen
     format!("{IMPORTS}{types}{}{}", class(name, &BLOCKING), class(&twin, &ASYNCIO))
 }
 
-fn method(Method { id, name, kind, text, arguments, returns, payable }: &Method, manner: &Manner) -> String {
+fn method(
+    Method { id, name, kind, text, arguments, returns, payable }: &Method,
+    manner: &Manner,
+) -> String {
     let Manner { answer, def, wait, .. } = manner;
-    let (parameters, call) = (parameters(arguments), format!("{id}, {}, {}", values(arguments), form(returns)));
+    let (parameters, call) =
+        (parameters(arguments), format!("{id}, {}, {}", values(arguments), form(returns)));
     let (returns, text) = (shown(returns), comment(text, "        "));
     if *kind == MethodKind::Getter {
-        format!("\n    def {name}(self{parameters}) -> {answer}[{returns}]:\n{text}        return self.ask({call})\n")
+        format!(
+            "\n    def {name}(self{parameters}) -> {answer}[{returns}]:\n{text}        return \
+             self.ask({call})\n"
+        )
     } else {
         let (verb, options, passed) = if *payable { PAYING } else { ("change", "", "") };
-        let head = format!("{def} {name}(self{parameters}, *, {options}timeout: float | None = None) -> {returns}");
-        format!("\n    {head}:\n{text}        return {wait}self.{verb}({call}, {passed}timeout=timeout)\n")
+        let head = format!(
+            "{def} {name}(self{parameters}, *, {options}timeout: float | None = None) -> {returns}"
+        );
+        format!(
+            "\n    {head}:\n{text}        return {wait}self.{verb}({call}, \
+             {passed}timeout=timeout)\n"
+        )
     }
 }
 
@@ -115,17 +135,26 @@ fn presence_field(Named { name, of }: &Named, Manner { library, .. }: &Manner) -
 
 fn event(Event { name, method, text, of }: &Event, Manner { library, .. }: &Manner) -> String {
     let parameters = "self, start: int | None = None, failed: smt_client.Failed | None = None";
-    let head = format!("def {method}({parameters}) -> {library}Stream[smt_client.Event[{}]]", shown(of));
+    let head =
+        format!("def {method}({parameters}) -> {library}Stream[smt_client.Event[{}]]", shown(of));
     let text = comment(text, "        ");
-    format!("\n    {head}:\n{text}        return self.events(\"{name}\", {}, start, failed)\n", form(of))
+    format!(
+        "\n    {head}:\n{text}        return self.events(\"{name}\", {}, start, failed)\n",
+        form(of)
+    )
 }
 
 fn declare(of: &Type, names: &mut Names) -> String {
     match of {
-        Type::Record { record, fields } if is_page_range(fields) => format!("\n\n{record} = smt_client.PageRange\n"),
+        Type::Record { record, fields } if is_page_range(fields) => {
+            format!("\n\n{record} = smt_client.PageRange\n")
+        }
         Type::Record { record, fields } => dataclass(record, fields),
         Type::Choice { choice, cases } if are_words(cases) => {
-            format!("\n\n{choice} = Literal[{}\"unknown\"]\n", each(cases, "", |case| format!("\"{}\", ", case.name)))
+            format!(
+                "\n\n{choice} = Literal[{}\"unknown\"]\n",
+                each(cases, "", |case| format!("\"{}\", ", case.name))
+            )
         }
         Type::Choice { choice, cases } => variants(choice, cases, names),
         _ => String::new(),
@@ -143,18 +172,24 @@ fn variants(choice: &str, cases: &[Case], names: &mut Names) -> String {
     let classes: Vec<_> = cases.iter().map(class).collect();
     let unknown = names.free(format!("{choice}Unknown"));
     format!(
-        "{}{}\n\n{choice} = {} | {unknown}\n_{choice}: t.Form[{choice}] = t.variants({}, unknown={unknown})\n",
+        "{}{}\n\n{choice} = {} | {unknown}\n_{choice}: t.Form[{choice}] = t.variants({}, \
+         unknown={unknown})\n",
         each(&classes, "", |(class, fields)| dataclass(class, fields)),
         dataclass(&unknown, &[]),
         each(&classes, " | ", |(class, _)| class.clone()),
-        each(&classes, ", ", |(class, fields)| format!("({class}, [{}])", each(fields, ", ", |field| form(&field.of)))),
+        each(&classes, ", ", |(class, fields)| format!(
+            "({class}, [{}])",
+            each(fields, ", ", |field| form(&field.of))
+        )),
     )
 }
 
 /// Unnamed fields are called `value`, `value1`, `value2` and so on.
 fn attributes(case: &Case) -> Vec<Named> {
-    let named =
-        |Named { name, of }: &Named| Named { name: format!("value{}", name.trim_start_matches('0')), of: of.clone() };
+    let named = |Named { name, of }: &Named| Named {
+        name: format!("value{}", name.trim_start_matches('0')),
+        of: of.clone(),
+    };
     if case.is_tuple() { case.fields.iter().map(named).collect() } else { case.fields.clone() }
 }
 
@@ -188,7 +223,10 @@ fn form(of: &Type) -> String {
         Type::Map { key, map } => format!("t.map({}, {})", form(key), form(map)),
         Type::Tuple { tuple } => format!("t.tuple({})", each(tuple, ", ", form)),
         Type::Record { record, fields } => {
-            format!("t.record({record}{})", each(fields, "", |field| format!(", {}", form(&field.of))))
+            format!(
+                "t.record({record}{})",
+                each(fields, "", |field| format!(", {}", form(&field.of)))
+            )
         }
         Type::Choice { cases, .. } if are_words(cases) => {
             format!("t.choice({})", each(cases, ", ", |case| format!("\"{}\"", case.name)))

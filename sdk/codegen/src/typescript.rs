@@ -1,4 +1,5 @@
-//! Clients in TypeScript. They stand on the package `smt-client` in `sdk/typescript`, or on its copy.
+//! Clients in TypeScript. They stand on the package `smt-client` in `sdk/typescript`, or on its
+//! copy.
 
 use crate::clean::{Event, Program, Rules, are_words, camel, each};
 use crate::library::Library;
@@ -6,23 +7,28 @@ use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {
     spell: camel,
-    types: "Address Answer Array Connection CreateOptions Map Object ObjectEvent PayingOptions Presence Promise Set SharedObject \
-        Signer Stream Uint8Array WaitOptions",
+    types: "Address Answer Array Connection CreateOptions Map Object ObjectEvent PayingOptions \
+            Presence Promise Set SharedObject Signer Stream Uint8Array WaitOptions",
     cases: "",
     members: "",
     // JavaScript calls the last five by itself.
-    methods: "ask change changePaying constructor events objectAddress operations proofOf simulate simulateChange then \
-        toJSON toLocaleString toString valueOf",
-    parameters: "arguments await break case catch class const continue debugger default delete do else enum eval export extends \
-        false finally for function if implements import in instanceof interface let new null options package private protected public \
-        return static super switch t this throw true try typeof undefined var void while with yield",
+    methods: "ask change changePaying constructor events objectAddress operations proofOf \
+              simulate simulateChange then toJSON toLocaleString toString valueOf",
+    parameters: "arguments await break case catch class const continue debugger default delete do \
+                 else enum eval export extends false finally for function if implements import in \
+                 instanceof interface let new null options package private protected public \
+                 return static super switch t this throw true try typeof undefined var void while \
+                 with yield",
     tuples: 0..=usize::MAX,
     takes_any_key: true,
 };
 
-pub(super) fn write(Program { name, text, types, methods, events, create, presence, library }: &Program) -> String {
+pub(super) fn write(
+    Program { name, text, types, methods, events, create, presence, library }: &Program,
+) -> String {
     let types = each(types, "", declare);
-    let first: Vec<_> = presence.iter().map(presence_field).chain([constructor(name, create)]).collect();
+    let first: Vec<_> =
+        presence.iter().map(presence_field).chain([constructor(name, create)]).collect();
     let code = first.concat() + &each(methods, "", body) + &each(events, "", follow) + &types;
     // Strict projects refuse imports that nothing needs.
     let imports = [
@@ -43,8 +49,10 @@ pub(super) fn write(Program { name, text, types, methods, events, create, presen
     let events = events.iter().map(|event| comment(&event.text, "  ") + &follow(event));
     let from = if *library == Library::Package { "smt-client" } else { "./smt-client/index.js" };
     format!(
-        "import {{ {} }} from \"{from}\";\n{types}\n{}export class {name} extends SharedObject {{\n{}}}\n",
-        each(imports.iter().filter(|(_, is_needed)| *is_needed), ", ", |(name, _)| (*name).to_owned()),
+        "import {{ {} }} from \"{from}\";\n{types}\n{}export class {name} extends SharedObject \
+         {{\n{}}}\n",
+        each(imports.iter().filter(|(_, is_needed)| *is_needed), ", ", |(name, _)| (*name)
+            .to_owned()),
         comment(text, ""),
         each(first.into_iter().chain(methods).chain(events), "\n", |member| member),
     )
@@ -68,8 +76,10 @@ fn body(Method { id, name, kind, arguments, returns, payable, .. }: &Method) -> 
 fn constructor(class: &str, (name, arguments): &(String, Vec<Named>)) -> String {
     format!(
         "  /** Creates an object of a published program, owned by the signer. */
-  static async {name}(connection: Connection, program: string, signer: Signer, {}): Promise<{class}> {{
-    return new {class}(connection, await connection.createWith(program, signer, {}, options), signer);
+  static async {name}(connection: Connection, program: string, signer: Signer, {}): \
+         Promise<{class}> {{
+    return new {class}(connection, await connection.createWith(program, signer, {}, options), \
+         signer);
   }}
 ",
         parameters(arguments, "CreateOptions"),
@@ -78,7 +88,9 @@ fn constructor(class: &str, (name, arguments): &(String, Vec<Named>)) -> String 
 }
 
 fn parameters(arguments: &[Named], options: &str) -> String {
-    each(arguments, "", |Named { name, of }| format!("{name}: {}, ", shown(of))) + "options?: " + options
+    each(arguments, "", |Named { name, of }| format!("{name}: {}, ", shown(of)))
+        + "options?: "
+        + options
 }
 
 /// The form of the arguments, and their array.
@@ -93,7 +105,8 @@ fn presence_field(Named { name, of }: &Named) -> String {
 
 fn follow(Event { name, method, of, .. }: &Event) -> String {
     format!(
-        "  {method}(from?: bigint): Stream<ObjectEvent<{}>> {{\n    return this.events(\"{name}\", {}, from);\n  }}\n",
+        "  {method}(from?: bigint): Stream<ObjectEvent<{}>> {{\n    return \
+         this.events(\"{name}\", {}, from);\n  }}\n",
         shown(of),
         form(of),
     )
@@ -102,17 +115,20 @@ fn follow(Event { name, method, of, .. }: &Event) -> String {
 fn declare(of: &Type) -> String {
     match of {
         Type::Record { record, fields } => format!(
-            "\nexport interface {record} {{\n{}}}\nconst {record} = () => t.record<{record}>({{ {} }});\n",
+            "\nexport interface {record} {{\n{}}}\nconst {record} = () => t.record<{record}>({{ \
+             {} }});\n",
             each(fields, "", |field| format!("  {}: {};\n", field.name, shown(&field.of))),
             each(fields, ", ", |field| format!("{}: {}", field.name, form(&field.of))),
         ),
         Type::Choice { choice, cases } if are_words(cases) => format!(
-            "\nexport type {choice} = {}\"unknown\";\nconst {choice} = () => t.choice<{choice}>({});\n",
+            "\nexport type {choice} = {}\"unknown\";\nconst {choice} = () => \
+             t.choice<{choice}>({});\n",
             each(cases, "", |case| format!("\"{}\" | ", case.name)),
             each(cases, ", ", |case| format!("\"{}\"", case.name)),
         ),
         Type::Choice { choice, cases } => format!(
-            "\nexport type {choice} =\n{}  | {{ tag: \"unknown\" }};\nconst {choice} = () => t.variants<{choice}>({});\n",
+            "\nexport type {choice} =\n{}  | {{ tag: \"unknown\" }};\nconst {choice} = () => \
+             t.variants<{choice}>({});\n",
             each(cases, "", variant),
             each(cases, ", ", |case| format!("[\"{}\", {}]", case.name, fields(case, form))),
         ),
@@ -133,7 +149,10 @@ fn variant(case: &Case) -> String {
 fn fields(case: &Case, write: fn(&Type) -> String) -> String {
     match case.is_tuple() {
         true => format!("[{}]", each(&case.fields, ", ", |field| write(&field.of))),
-        false => format!("{{ {} }}", each(&case.fields, ", ", |Named { name, of }| format!("{name}: {}", write(of)))),
+        false => format!(
+            "{{ {} }}",
+            each(&case.fields, ", ", |Named { name, of }| format!("{name}: {}", write(of)))
+        ),
     }
 }
 
@@ -166,7 +185,9 @@ fn form(of: &Type) -> String {
         Type::Set { set } => format!("t.set({})", form(set)),
         Type::Map { key, map } => format!("t.map({}, {})", form(key), form(map)),
         Type::Tuple { tuple } => format!("t.tuple({})", each(tuple, ", ", form)),
-        Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => format!("{name}()"),
+        Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => {
+            format!("{name}()")
+        }
     }
 }
 

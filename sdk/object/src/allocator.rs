@@ -1,4 +1,5 @@
-//! The memory of a module. An instance lives for one call, so memory is never freed: this saves code and fuel.
+//! The memory of a module. An instance lives for one call, so memory is never freed: this saves
+//! code and fuel.
 
 use core::alloc::{GlobalAlloc, Layout};
 use core::arch::wasm32::{memory_grow, memory_size};
@@ -22,10 +23,12 @@ unsafe impl Sync for Allocator {}
 #[global_allocator]
 static ALLOCATOR: Allocator = Allocator { free: Cell::new(0) };
 
-// SAFETY: `free` only grows, so blocks never overlap, and `take_until` makes sure that the memory holds them.
+// SAFETY: `free` only grows, so blocks never overlap, and `take_until` makes sure that the memory
+// holds them.
 unsafe impl GlobalAlloc for Allocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        let free = if self.free.get() == 0 { &raw const __heap_base as usize } else { self.free.get() };
+        let free =
+            if self.free.get() == 0 { &raw const __heap_base as usize } else { self.free.get() };
         let start = free.next_multiple_of(layout.align());
         self.take_until(start.saturating_add(layout.size()));
         start as *mut u8

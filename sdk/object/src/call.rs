@@ -37,7 +37,8 @@ impl From<Malformed> for Refusal {
     message = "a method cannot return `{Self}`",
     label = "not a type for answers",
     note = "a method returns `Data`, or a `Result` of it whose error is a `Refusal`",
-    note = "write `#[derive(Data)]` on your own types; instead of `usize` use `u32`, instead of `HashMap` a `BTreeMap`"
+    note = "write `#[derive(Data)]` on your own types; instead of `usize` use `u32`, instead of \
+            `HashMap` a `BTreeMap`"
 )]
 pub trait Answer {
     /// The answer's type in the program's description.

@@ -1,8 +1,8 @@
-//! The byte form of values: a part of CBOR (RFC 8949) in which a value has one form. Lengths are shortest and known in advance, floats
-//! take 8 bytes, and there are no tags.
+//! The byte form of values: a part of CBOR (RFC 8949) in which a value has one form. Lengths are
+//! shortest and known in advance, floats take 8 bytes, and there are no tags.
 //!
-//! The engine charges for the whole body of a function or loop, also for branches that are not taken. So rare cases have functions of
-//! their own, which are never inlined.
+//! The engine charges for the whole body of a function or loop, also for branches that are not
+//! taken. So rare cases have functions of their own, which are never inlined.
 
 /// The bytes are not a value of the wanted type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,7 +35,11 @@ pub struct Writer(pub Vec<u8>);
 impl Writer {
     /// A major type and its number: the value of an integer, or the length of all others.
     pub fn head(&mut self, major: u8, number: u64) {
-        if number < 24 { self.put(&[major << 5 | number as u8]) } else { self.long_head(major << 5, number) }
+        if number < 24 {
+            self.put(&[major << 5 | number as u8])
+        } else {
+            self.long_head(major << 5, number)
+        }
     }
 
     #[inline(never)]
@@ -57,14 +61,16 @@ impl Writer {
         self.put(&bytes[8 - LEN..]);
     }
 
-    /// Appends bytes. Unlike `extend_from_slice` it is always inlined, so that a few bytes take a few instructions.
+    /// Appends bytes. Unlike `extend_from_slice` it is always inlined, so that a few bytes take a
+    /// few instructions.
     #[inline(always)]
     pub(crate) fn put(&mut self, bytes: &[u8]) {
         let len = self.0.len();
         if self.0.capacity().wrapping_sub(len) < bytes.len() {
             self.grow(bytes.len());
         }
-        // SAFETY: the vector has room for the bytes, and they cannot lie in it while it is borrowed.
+        // SAFETY: the vector has room for the bytes, and they cannot lie in it while it is
+        // borrowed.
         unsafe {
             self.0.as_mut_ptr().add(len).copy_from_nonoverlapping(bytes.as_ptr(), bytes.len());
             self.0.set_len(len.wrapping_add(bytes.len()));

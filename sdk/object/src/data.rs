@@ -20,11 +20,13 @@ pub type Bytes = Vec<u8>;
 
 /// A value that can be an argument, an answer, or stored.
 ///
-/// These types are: integers, floats, `bool`, `char`, `String`, [`Bytes`], [`Address`], `Option`, `Box`, `Vec`, `VecDeque`, arrays,
-/// `BTreeMap`, `BTreeSet`, tuples of up to 12 parts, and your own structs and enums with `#[derive(Data)]`.
+/// These types are: integers, floats, `bool`, `char`, `String`, [`Bytes`], [`Address`], `Option`,
+/// `Box`, `Vec`, `VecDeque`, arrays, `BTreeMap`, `BTreeSet`, tuples of up to 12 parts, and your own
+/// structs and enums with `#[derive(Data)]`.
 ///
-/// A struct is written as the array of its fields, and a newtype as its only field. A variant is its place in the enum, or an array of
-/// its place and its fields. New variants can be added at the end. So can new fields if they are `Option`s; in older bytes they are `None`.
+/// A struct is written as the array of its fields, and a newtype as its only field. A variant is
+/// its place in the enum, or an array of its place and its fields. New variants can be added at the
+/// end. So can new fields if they are `Option`s; in older bytes they are `None`.
 ///
 /// A type cannot contain itself:
 ///
@@ -36,8 +38,10 @@ pub type Bytes = Vec<u8>;
     message = "`{Self}` cannot be stored, taken as an argument or returned",
     label = "this type is not `Data`",
     note = "write `#[derive(Data)]` on your own types",
-    note = "instead of `usize` and `isize`, whose size depends on the machine, use `u32` or `i32`; instead of `&str` use `String`",
-    note = "instead of `HashMap` and `HashSet`, whose order is random, use `BTreeMap` and `BTreeSet`",
+    note = "instead of `usize` and `isize`, whose size depends on the machine, use `u32` or \
+            `i32`; instead of `&str` use `String`",
+    note = "instead of `HashMap` and `HashSet`, whose order is random, use `BTreeMap` and \
+            `BTreeSet`",
     note = "`Map`, `List`, `Value` and `Event` can only be fields of the object itself"
 )]
 pub trait Data: Sized {
@@ -60,7 +64,9 @@ pub trait Data: Sized {
     fn read_if(is_written: bool, from: &mut Reader) -> Result<Self, Malformed> {
         match is_written {
             true => Self::read(from),
-            false if const { matches!(Self::TYPE, Type::Option(_)) } => Self::read(&mut Reader(&[cbor::NULL])),
+            false if const { matches!(Self::TYPE, Type::Option(_)) } => {
+                Self::read(&mut Reader(&[cbor::NULL]))
+            }
             false => Err(Malformed),
         }
     }
@@ -107,21 +113,24 @@ fn read_array<T: Data>(from: &mut Reader) -> Result<Vec<T>, Malformed> {
     Ok(items)
 }
 
-/// The address of an account or an object. Its text is 64 hex digits, so no two addresses have the same.
+/// The address of an account or an object. Its text is 64 hex digits, so no two addresses have the
+/// same.
 ///
-/// A program does not know its network's prefix. To give people the form `smt1…`, store and return the `Address` itself: clients and the
-/// command line add the prefix.
+/// A program does not know its network's prefix. To give people the form `smt1…`, store and return
+/// the `Address` itself: clients and the command line add the prefix.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(transparent)]
 pub struct Address(pub [u8; 32]);
 
 impl Address {
-    /// The first 8 hex digits, as a label for people. Never use it as a key or to compare callers: anybody can make a key with the same label.
+    /// The first 8 hex digits, as a label for people. Never use it as a key or to compare callers:
+    /// anybody can make a key with the same label.
     pub fn short(&self) -> String {
         hex(&self.0[..4])
     }
 
-    /// Whether it belongs to an object and not to a key. An object that calls yours can see the answer and then undo the call.
+    /// Whether it belongs to an object and not to a key. An object that calls yours can see the
+    /// answer and then undo the call.
     pub fn is_object(&self) -> bool {
         *self == Address::of_object(self.0)
     }

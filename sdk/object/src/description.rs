@@ -1,5 +1,5 @@
-//! The description of a program: JSON in the section `smt.object` of its module. It is written while the program is compiled, so it adds no
-//! code, and tools read it without running anything.
+//! The description of a program: JSON in the section `smt.object` of its module. It is written
+//! while the program is compiled, so it adds no code, and tools read it without running anything.
 
 /// The type of a value.
 #[derive(Debug)]
@@ -13,8 +13,17 @@ pub enum Type {
     Set(&'static Type),
     Map(&'static Type, &'static Type),
     Tuple(&'static [&'static Type]),
-    Record { name: &'static str, parameters: &'static [&'static Type], fields: &'static [Named] },
-    Choice { name: &'static str, parameters: &'static [&'static Type], cases: &'static [Case], ascends: bool },
+    Record {
+        name: &'static str,
+        parameters: &'static [&'static Type],
+        fields: &'static [Named],
+    },
+    Choice {
+        name: &'static str,
+        parameters: &'static [&'static Type],
+        cases: &'static [Case],
+        ascends: bool,
+    },
 }
 
 /// A variant of an enum.
@@ -220,7 +229,10 @@ const fn has_events(mut fields: &[Field]) -> bool {
 
 impl Text {
     const fn push(&mut self, byte: u8) {
-        assert!(self.len < DESCRIPTION_BYTES_MAX, "the program's description exceeds 32 KiB: shorten its doc comments");
+        assert!(
+            self.len < DESCRIPTION_BYTES_MAX,
+            "the program's description exceeds 32 KiB: shorten its doc comments"
+        );
         self.bytes[self.len] = byte;
         self.len += 1;
     }
@@ -270,7 +282,10 @@ impl Text {
                 ("kind", "table", of)
             }
             Kind::Event(of) => {
-                assert!(field.name.is_ascii(), "the name of an event has only ASCII letters, digits and `_`");
+                assert!(
+                    field.name.is_ascii(),
+                    "the name of an event has only ASCII letters, digits and `_`"
+                );
                 ("text", field.text, of)
             }
         };
@@ -403,7 +418,9 @@ impl Text {
             Type::Set(of) => ("Set", &[of]),
             Type::Map(key, of) => ("Map", &[key, of]),
             Type::Tuple(parts) => ("Tuple", parts),
-            Type::Record { name, parameters, .. } | Type::Choice { name, parameters, .. } => (name, parameters),
+            Type::Record { name, parameters, .. } | Type::Choice { name, parameters, .. } => {
+                (name, parameters)
+            }
         };
         self.raw(name);
         let mut index = 0;

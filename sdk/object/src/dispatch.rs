@@ -54,7 +54,8 @@ use crate::state::{Loaded, State};
 /// The id of `#[init]`, and the first of those that are reserved for the SDK.
 pub const INIT: u32 = 0xFFFF_FF00;
 
-/// The id with which an upgrade fills an index. The description omits it, so nobody else can call it.
+/// The id with which an upgrade fills an index. The description omits it, so nobody else can call
+/// it.
 const FILL_INDEX: u32 = 0xFFFF_FF10;
 
 /// Runs a method: reads its arguments, and returns the bytes of its answer.
@@ -82,7 +83,8 @@ pub struct Entry {
 pub trait Object: State + 'static {
     /// The methods in the program's description.
     const METHODS: &'static [Method];
-    /// Their code, by id. It is apart from the descriptions, which would otherwise be loaded for each call.
+    /// Their code, by id. It is apart from the descriptions, which would otherwise be loaded for
+    /// each call.
     const HANDLERS: &'static [(u32, Handler)];
     /// Runs when a user's first session begins.
     const JOINED: Hook;
@@ -131,9 +133,17 @@ pub const fn collect<T: Object, const COUNT: usize>(mut groups: &[Group]) -> Met
         presence_field(T::FIELDS).is_some() || (T::JOINED.is_none() && T::LEFT.is_none()),
         "`#[joined]` and `#[left]` need a field of the type `Presence`"
     );
-    let blank =
-        Method { id: 0, name: "", text: "", kind: "", is_payable: false, arguments: &[], returns: <() as Data>::TYPE };
-    let mut all = Methods { descriptions: [blank; COUNT], handlers: [(0, |_| Ok(Vec::new())); COUNT] };
+    let blank = Method {
+        id: 0,
+        name: "",
+        text: "",
+        kind: "",
+        is_payable: false,
+        arguments: &[],
+        returns: <() as Data>::TYPE,
+    };
+    let mut all =
+        Methods { descriptions: [blank; COUNT], handlers: [(0, |_| Ok(Vec::new())); COUNT] };
     let mut filled = 0;
     while let &[mut group, ref rest @ ..] = groups {
         while let [Entry { method, handler }, others @ ..] = group {
@@ -149,9 +159,16 @@ pub const fn collect<T: Object, const COUNT: usize>(mut groups: &[Group]) -> Met
 const fn check_against(method: &Method, mut others: &[Method]) {
     while let [other, rest @ ..] = others {
         if method.id == other.id {
-            description::fail(&["the methods `", other.name, "` and `", method.name, "` have the same id"]);
+            description::fail(&[
+                "the methods `",
+                other.name,
+                "` and `",
+                method.name,
+                "` have the same id",
+            ]);
         }
-        let both_receive = matches!((method.kind.as_bytes(), other.kind.as_bytes()), (b"receiver", b"receiver"));
+        let both_receive =
+            matches!((method.kind.as_bytes(), other.kind.as_bytes()), (b"receiver", b"receiver"));
         assert!(!both_receive, "an object has one receiver; tell payments apart by their memos");
         others = rest;
     }
@@ -162,7 +179,10 @@ pub(crate) const fn presence_field(mut fields: &[Field]) -> Option<&'static str>
     let mut found = None;
     while let [field, rest @ ..] = fields {
         if matches!(field.kind, Kind::Presence(_)) {
-            assert!(found.is_none(), "an object has at most one `Presence`; put all that a user shows into its value");
+            assert!(
+                found.is_none(),
+                "an object has at most one `Presence`; put all that a user shows into its value"
+            );
             found = Some(field.name);
         }
         fields = rest;
@@ -203,7 +223,9 @@ pub fn run<T: Object>(method: u32, len: u32) -> u32 {
 pub(crate) fn handle<T: Object>(method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
     match T::HANDLERS.iter().find(|(id, _)| *id == method) {
         Some((_, handler)) => handler(&mut Reader(arguments)),
-        None if method == FILL_INDEX && const { has_indexes(T::FIELDS) } => fill_index::<T>(arguments),
+        None if method == FILL_INDEX && const { has_indexes(T::FIELDS) } => {
+            fill_index::<T>(arguments)
+        }
         None => Err(Refusal::new("unknown_method", format!("there is no method {method}"))),
     }
 }
@@ -247,7 +269,8 @@ pub fn measure_answer<A: Answer>(method: impl FnOnce() -> A) -> A {
 #[macro_export]
 macro_rules! export {
     ($object:ty) => {
-        // All such macros have one place in a crate, so a second object does not compile. Unit tests may declare objects to talk to.
+        // All such macros have one place in a crate, so a second object does not compile. Unit
+        // tests may declare objects to talk to.
         #[cfg(not(test))]
         #[doc(hidden)]
         #[macro_export]

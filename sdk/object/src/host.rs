@@ -1,5 +1,5 @@
-//! The functions that the host offers to a program. In a module they are imports from `smt`; in tests, stand-ins that work on a shard in
-//! memory.
+//! The functions that the host offers to a program. In a module they are imports from `smt`; in
+//! tests, stand-ins that work on a shard in memory.
 
 mod scratch;
 pub(crate) use scratch::Generator;

@@ -23,8 +23,9 @@
 //! }
 //! ```
 //!
-//! Clients call a method by its id, so names may change and ids may not. A method without an id is private. All state is public.
-//! If a mutator returns an error or panics, nothing that it changed is kept.
+//! Clients call a method by its id, so names may change and ids may not. A method without an id is
+//! private. All state is public. If a mutator returns an error or panics, nothing that it changed
+//! is kept.
 //!
 //! | module | contents |
 //! | --- | --- |
@@ -78,19 +79,23 @@ pub use funding::{buy_gas, buy_storage, dismiss, gas, sponsor};
 pub use presence::Presence;
 pub use random::{random, shuffle};
 pub use reach::{
-    Payment, Sent, amount, balance, call, cancel, create, destroy, fee, pay, registry, schedule, schedule_every, send,
-    send_paying,
+    Payment, Sent, amount, balance, call, cancel, create, destroy, fee, pay, registry, schedule,
+    schedule_every, send, send_paying,
 };
 #[doc(hidden)]
 pub use smt_object_macros::SharedObject;
-pub use smt_object_macros::{Data, Row, getter, init, joined, left, mutator, receiver, reply, shared_object};
+pub use smt_object_macros::{
+    Data, Row, getter, init, joined, left, mutator, receiver, reply, shared_object,
+};
 pub use state::{Event, List, Value, old};
 pub use table::{Map, Page, PageRange, Row, Table};
 pub use zk::{groth16_verify, poseidon};
 
-/// Refuses the call unless the condition holds: `ensure!(caller() == owner(), "not_owner", "only {} may do this", owner())`.
+/// Refuses the call unless the condition holds: `ensure!(caller() == owner(), "not_owner", "only {}
+/// may do this", owner())`.
 ///
-/// Nothing that the call changed is kept. The client gets the word, for programs, and the text, for people.
+/// Nothing that the call changed is kept. The client gets the word, for programs, and the text, for
+/// people.
 #[macro_export]
 macro_rules! ensure {
     ($condition:expr, $kind:expr, $($text:tt)+) => {

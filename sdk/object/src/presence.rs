@@ -1,7 +1,8 @@
 //! Who is online.
 //!
-//! Each connection of a user is a *session* with a lease, which its client renews. A session ends when it leaves or its lease runs out.
-//! One scheduled call, the *sweep*, ends the leases of all users, so their number does not count against the limit of scheduled calls.
+//! Each connection of a user is a *session* with a lease, which its client renews. A session ends
+//! when it leaves or its lease runs out. One scheduled call, the *sweep*, ends the leases of all
+//! users, so their number does not count against the limit of scheduled calls.
 //!
 //! | key, after the field's name | value |
 //! | --- | --- |
@@ -25,8 +26,9 @@ use crate::state::{Stored, key, known, read};
 pub(crate) use methods::{JOIN, LEAVE};
 use sessions::{Roster, VALUES};
 
-/// The users who are connected to the object, each with a value of at most 1 KiB, such as a cursor or a status. Clients set it with
-/// `room.online.join(value)`, and the program only reads it. An object has at most one such field.
+/// The users who are connected to the object, each with a value of at most 1 KiB, such as a cursor
+/// or a status. Clients set it with `room.online.join(value)`, and the program only reads it. An
+/// object has at most one such field.
 ///
 /// ```
 /// # use smt_object::*;

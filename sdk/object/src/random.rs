@@ -1,11 +1,13 @@
 //! Random numbers that are the same on every replica.
 //!
-//! They are SipHash-2-4, keyed by the call's [`seed`], over the object's address and a message that grows with each draw. SipHash is a
-//! pseudorandom function, so some numbers give away nothing about the others.
+//! They are SipHash-2-4, keyed by the call's [`seed`], over the object's address and a message that
+//! grows with each draw. SipHash is a pseudorandom function, so some numbers give away nothing
+//! about the others.
 //!
-//! **Whoever can read the shard's log can compute them all**: in an open network everybody, in a closed one its
-//! operators. The sequencer can also try many seeds before it chooses one, and a program that calls yours can roll back a result that it dislikes.
-//! So they suit games, but not lotteries.
+//! **Whoever can read the shard's log can compute them all**: in an open network everybody, in a
+//! closed one its operators. The sequencer can also try many seeds before it chooses one, and a
+//! program that calls yours can roll back a result that it dislikes. So they suit games, but not
+//! lotteries.
 
 use core::hash::Hasher;
 use core::ops::{Range, RangeInclusive};
@@ -15,7 +17,8 @@ use crate::host::{self, Generator};
 
 const EMPTY: &str = "`random` needs a range that is finite and not empty";
 
-/// A uniformly distributed number: `random(1..=6)`, `random(0..cards.len())`, `random(-1.0..1.0)`. See [who can predict it](self).
+/// A uniformly distributed number: `random(1..=6)`, `random(0..cards.len())`, `random(-1.0..1.0)`.
+/// See [who can predict it](self).
 ///
 /// # Panics
 /// If the range is empty or infinite, or in a getter that a client calls.
@@ -24,7 +27,8 @@ pub fn random<T>(range: impl RandomRange<T>) -> T {
     range.draw().expect(EMPTY)
 }
 
-/// Puts the items into a random order, by the method of Fisher and Yates. See [who can predict it](self).
+/// Puts the items into a random order, by the method of Fisher and Yates. See [who can predict
+/// it](self).
 pub fn shuffle<T>(items: &mut [T]) {
     for last in (1..items.len()).rev() {
         items.swap(last, random(0..=last));
@@ -32,7 +36,9 @@ pub fn shuffle<T>(items: &mut [T]) {
 }
 
 /// `a..b` or `a..=b`, of floats or of integers up to 64 bits.
-#[diagnostic::on_unimplemented(message = "`random` takes `a..b` or `a..=b`, of floats or of integers up to 64 bits")]
+#[diagnostic::on_unimplemented(
+    message = "`random` takes `a..b` or `a..=b`, of floats or of integers up to 64 bits"
+)]
 pub trait RandomRange<T> {
     /// `None` if the range is empty or infinite.
     fn draw(self) -> Option<T>;

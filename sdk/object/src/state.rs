@@ -1,7 +1,9 @@
-//! Fields of an object. A plain field is read before each call and written when it has changed, so it suits small values. [`Value`],
-//! [`List`] and [tables](crate::table) read and write only what a method touches. An [`Event`] stores nothing.
+//! Fields of an object. A plain field is read before each call and written when it has changed, so
+//! it suits small values. [`Value`], [`List`] and [tables](crate::table) read and write only what a
+//! method touches. An [`Event`] stores nothing.
 //!
-//! An entry's key is the field's name, a zero byte, and for lists the index in CBOR. A list has its length under the bare name.
+//! An entry's key is the field's name, a zero byte, and for lists the index in CBOR. A list has its
+//! length under the bare name.
 
 use core::marker::PhantomData;
 
@@ -42,11 +44,13 @@ pub struct Loaded {
     stored: usize,
 }
 
-/// A type that a field of an object can have: [`Data`] with a default, [`Value`], [`List`], a [table](crate::table) or [`Event`].
+/// A type that a field of an object can have: [`Data`] with a default, [`Value`], [`List`], a
+/// [table](crate::table) or [`Event`].
 #[diagnostic::on_unimplemented(
     message = "a field of a shared object cannot be a `{Self}`",
     label = "not a type for fields",
-    note = "a field is a `Table`, a `Map`, a `List`, a `Value`, an `Event`, or any `Data` with a `Default`",
+    note = "a field is a `Table`, a `Map`, a `List`, a `Value`, an `Event`, or any `Data` with a \
+            `Default`",
     note = "write `#[derive(Data, Default)]` on your own types",
     note = "instead of `HashMap` use `Map`, instead of `usize` use `u32` or `u64`"
 )]
@@ -61,7 +65,8 @@ pub trait Stored: Sized {
     }
     /// Writes a plain field, if it has changed.
     fn store(&self, _name: &'static str, _: &mut Loaded) {}
-    /// Adds the rows after a cursor to the index whose entries have this prefix, if the field has it. An upgrade calls this.
+    /// Adds the rows after a cursor to the index whose entries have this prefix, if the field has
+    /// it. An upgrade calls this.
     fn fill_index(_name: &'static str, _prefix: &[u8], _cursor: &[u8]) -> Option<Filled> {
         None
     }
@@ -101,8 +106,8 @@ pub fn old<T: Stored>(name: &'static str) -> T {
     T::load(name)
 }
 
-/// An event that clients can follow, with values of one type. It has the name and the doc comment of its field, and generated clients
-/// have a typed stream for it.
+/// An event that clients can follow, with values of one type. It has the name and the doc comment
+/// of its field, and generated clients have a typed stream for it.
 ///
 /// ```
 /// # use smt_object::*;
@@ -142,7 +147,8 @@ pub struct Event<T> {
 }
 
 impl<T: Data> Event<T> {
-    /// Sends the value to the clients that follow the object, unless the call fails. Costs as much fuel as writing an entry.
+    /// Sends the value to the clients that follow the object, unless the call fails. Costs as much
+    /// fuel as writing an entry.
     pub fn emit(&mut self, value: &T) {
         host::emit(self.name, &value.to_bytes());
     }
@@ -247,7 +253,11 @@ stored! { Value<T> List<T> }
 
 pub(crate) fn key(name: &str, rest: &[u8]) -> Vec<u8> {
     let key = [name.as_bytes(), &[0], rest].concat();
-    assert!(key.len() <= KEY_BYTES_MAX, "a key in `{name}` has {} bytes; {KEY_BYTES_MAX} are allowed", key.len());
+    assert!(
+        key.len() <= KEY_BYTES_MAX,
+        "a key in `{name}` has {} bytes; {KEY_BYTES_MAX} are allowed",
+        key.len()
+    );
     key
 }
 

@@ -1,7 +1,8 @@
-//! Collections with ordered keys: [`Table`], and [`Map`] for simple cases. A [`Query`] reads ranges of both, and cuts them into a [`Page`].
+//! Collections with ordered keys: [`Table`], and [`Map`] for simple cases. A [`Query`] reads ranges
+//! of both, and cuts them into a [`Page`].
 //!
-//! A key is any [`Data`](crate::Data) without floats. Keys have the order that `#[derive(Ord)]` gives. An enum in a key must
-//! declare its variants in the order of their discriminants.
+//! A key is any [`Data`](crate::Data) without floats. Keys have the order that `#[derive(Ord)]`
+//! gives. An enum in a key must declare its variants in the order of their discriminants.
 
 mod key;
 mod layout;

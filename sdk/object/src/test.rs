@@ -17,8 +17,9 @@
 //! assert_eq!(counter.get(|counter| counter.total()), 5);
 //! ```
 //!
-//! Calls run under the network's [`limits`]. They pay its prices for host functions, and an estimate for the SDK's encoding and decoding. The
-//! program's own instructions, its memory, its storage quota and its gas are not counted. [`Local::dry_run`] runs the real module.
+//! Calls run under the network's [`limits`]. They pay its prices for host functions, and an
+//! estimate for the SDK's encoding and decoding. The program's own instructions, its memory, its
+//! storage quota and its gas are not counted. [`Local::dry_run`] runs the real module.
 
 mod dry_run;
 mod local;

@@ -1,7 +1,8 @@
-//! Checks that bytes are UTF-8. The standard library's check takes over 100 fuel a byte for most languages, because the engine charges
-//! for all branches of a loop. This one has no branches.
+//! Checks that bytes are UTF-8. The standard library's check takes over 100 fuel a byte for most
+//! languages, because the engine charges for all branches of a loop. This one has no branches.
 
-/// The states of an automaton. Each is the place of its 6 bits in a row of [`NEXT`]. State 0 is the error, which is never left.
+/// The states of an automaton. Each is the place of its 6 bits in a row of [`NEXT`]. State 0 is the
+/// error, which is never left.
 const START: u64 = 6;
 const ONE_MORE: u64 = 12;
 const TWO_MORE: u64 = 18;
@@ -11,7 +12,8 @@ const AFTER_ED: u64 = 36;
 const AFTER_F0: u64 = 42;
 const AFTER_F4: u64 = 48;
 
-/// The grammar in section 4 of RFC 3629: a state, the first and the last byte that may follow, and the next state.
+/// The grammar in section 4 of RFC 3629: a state, the first and the last byte that may follow, and
+/// the next state.
 const RULES: [(u64, usize, usize, u64); 16] = [
     (START, 0x00, 0x7f, START),
     (START, 0xc2, 0xdf, ONE_MORE),
@@ -54,7 +56,8 @@ pub(crate) fn text(bytes: &[u8]) -> Option<&str> {
 fn is_utf8(bytes: &[u8]) -> bool {
     let step = |state: u64, byte: &u8| NEXT[usize::from(*byte)] >> (state & 63);
     let (groups, rest) = bytes.as_chunks();
-    let state = groups.iter().fold(START, |state, [a, b, c, d]| step(step(step(step(state, a), b), c), d));
+    let state =
+        groups.iter().fold(START, |state, [a, b, c, d]| step(step(step(step(state, a), b), c), d));
     rest.iter().fold(state, step) & 63 == START
 }
 
@@ -62,7 +65,9 @@ fn is_ascii(bytes: &[u8]) -> bool {
     let word = |bytes: &[u8; 8]| u64::from_le_bytes(*bytes);
     let Some(last) = bytes.last_chunk() else { return bytes.iter().all(u8::is_ascii) };
     let (blocks, words) = bytes.as_chunks().0.as_chunks();
-    let bits = blocks.iter().fold(word(last), |bits, [a, b, c, d]| bits | word(a) | word(b) | word(c) | word(d));
+    let bits = blocks
+        .iter()
+        .fold(word(last), |bits, [a, b, c, d]| bits | word(a) | word(b) | word(c) | word(d));
     words.iter().fold(bits, |bits, next| bits | word(next)) & 0x8080_8080_8080_8080 == 0
 }
 
@@ -70,7 +75,8 @@ fn is_ascii(bytes: &[u8]) -> bool {
 mod tests {
     #[test]
     fn the_check_agrees_with_the_standard_library() {
-        let ends: [&[u8]; 7] = [&[], &[0x80], &[0xbf, 0xbf], &[0x7f], &[0xc0, 0x80], &[0x80, 0xc0], &[0x80; 3]];
+        let ends: [&[u8]; 7] =
+            [&[], &[0x80], &[0xbf, 0xbf], &[0x7f], &[0xc0, 0x80], &[0x80, 0xc0], &[0x80; 3]];
         for (start, end) in (0..=u16::MAX).flat_map(|start| ends.map(|end| (start, end))) {
             let bytes = [&b"a"[..], &start.to_be_bytes(), end].concat();
             assert_eq!(super::text(&bytes), str::from_utf8(&bytes).ok(), "{bytes:x?}");

@@ -11,7 +11,8 @@
 //! }
 //! ```
 //!
-//! In a module the host does the work. Unit tests need this crate's feature `zk`, which compiles the arithmetic for them.
+//! In a module the host does the work. Unit tests need this crate's feature `zk`, which compiles
+//! the arithmetic for them.
 
 pub(crate) mod elements;
 #[cfg(all(feature = "zk", not(target_arch = "wasm32")))]
@@ -31,12 +32,15 @@ pub fn poseidon(inputs: &[Element]) -> Element {
     host::poseidon(inputs)
 }
 
-/// Whether `proof` is valid for these public inputs. Their order is that of `public.json`: the circuit's outputs come first.
+/// Whether `proof` is valid for these public inputs. Their order is that of `public.json`: the
+/// circuit's outputs come first.
 ///
-/// A malformed proof is not valid. An input that is not below the modulus ends the call with `bad_element`. A key that is malformed, or for
-/// another number of inputs, ends it with `bad_verifying_key`.
+/// A malformed proof is not valid. An input that is not below the modulus ends the call with
+/// `bad_element`. A key that is malformed, or for another number of inputs, ends it with
+/// `bad_verifying_key`.
 ///
-/// Anybody who sees a proof can submit it, also with other bytes. So recognise a repetition by a public input, never by the proof.
+/// Anybody who sees a proof can submit it, also with other bytes. So recognise a repetition by a
+/// public input, never by the proof.
 #[must_use]
 pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[Element]) -> bool {
     host::groth16_verify(key, proof, inputs)

@@ -89,9 +89,15 @@ fn the_description_is_json() {
 #[test]
 fn methods_are_called_by_id_and_bytes() {
     let mut object = Local::<Everything>::new(ANN);
-    let mut call = |method, arguments: &[u8]| object.call(ANN, method, arguments).map_err(|refusal| refusal.kind);
+    let mut call = |method, arguments: &[u8]| {
+        object.call(ANN, method, arguments).map_err(|refusal| refusal.kind)
+    };
     assert_eq!(call(2, &[0x83, 5, 1, 0xf5]), Ok(vec![0xf6]));
-    assert_eq!(call(2, &[0x82, 6, 1]), Ok(vec![0xf6]), "an optional argument at the end can be missing");
+    assert_eq!(
+        call(2, &[0x82, 6, 1]),
+        Ok(vec![0xf6]),
+        "an optional argument at the end can be missing"
+    );
     assert_eq!(call(2, &[0x83, 7, 1, 0xf4]), Err("refused".into()));
     assert_eq!(call(1, &[0x80]), Ok(vec![6]));
 
@@ -171,7 +177,10 @@ fn records_from_before_a_field_was_added_can_be_read() {
     let mut object = Local::<Everything>::new(ANN);
     object.by(ANN, |object| {
         old::<Map<String, OldNote>>("type").insert(&"a".into(), &OldNote { text: "b".into() });
-        assert_eq!(object.r#type.get(&"a".into()), Some(Note { text: "b".into(), left: None, from: None }));
+        assert_eq!(
+            object.r#type.get(&"a".into()),
+            Some(Note { text: "b".into(), left: None, from: None })
+        );
     });
     let longer = Note { text: "b".into(), left: Some(1), from: None }.to_bytes();
     assert!(OldNote::from_bytes(&longer).is_err(), "the old version would lose a field");
@@ -182,7 +191,9 @@ fn records_from_before_a_field_was_added_can_be_read() {
 fn keys_have_a_limit() {
     let (mut object, key) = (Local::<Everything>::new(ANN), "a".repeat(249));
     assert_eq!(object.try_get(|object| object.r#type.get(&key)).ok(), Some(None));
-    object.by(ANN, |object| object.r#type.insert(&key, &Note { text: String::new(), left: None, from: None }));
+    object.by(ANN, |object| {
+        object.r#type.insert(&key, &Note { text: String::new(), left: None, from: None })
+    });
 }
 
 #[test]
@@ -226,8 +237,12 @@ fn worker(fee: u64) -> Local<Worker> {
 
 #[test]
 fn a_message_runs_with_the_fuel_of_its_gas() {
-    let cases =
-        [(0, None, 1_000_000), (5, None, 2_000_000), (0, Some(300_000), 300_000), (0, Some(1 << 25), 10_000_000)];
+    let cases = [
+        (0, None, 1_000_000),
+        (5, None, 2_000_000),
+        (0, Some(300_000), 300_000),
+        (0, Some(1 << 25), 10_000_000),
+    ];
     for (amount, declared, fuel) in cases {
         let mut worker = worker(0);
         for wanted in [fuel - 100_000u64, fuel] {
@@ -243,9 +258,12 @@ fn a_message_runs_with_the_fuel_of_its_gas() {
 
 #[test]
 fn gas_is_declared_once_within_its_range_and_not_for_money() {
-    for (amount, declared) in [(0, &[99_999][..]), (0, &[64_000_001]), (0, &[100_000; 2]), (5, &[100_000])] {
+    for (amount, declared) in
+        [(0, &[99_999][..]), (0, &[64_000_001]), (0, &[100_000; 2]), (5, &[100_000])]
+    {
         let sent = || send_paying(test::address(OTHER), amount, 1, (0u64,));
-        let outcome = worker(0).try_by(ANN, |_| _ = declared.iter().copied().fold(sent(), Sent::gas));
+        let outcome =
+            worker(0).try_by(ANN, |_| _ = declared.iter().copied().fold(sent(), Sent::gas));
         assert_eq!(outcome.unwrap_err().kind, "bad_gas");
     }
 }

@@ -1,4 +1,5 @@
-//! The runner of the common cases for Rust. It reads one JSON array `[verb, ...values]` a line, and prints what that gives or how it fails.
+//! The runner of the common cases for Rust. It reads one JSON array `[verb, ...values]` a line, and
+//! prints what that gives or how it fails.
 
 /// It only has to compile.
 #[rustfmt::skip]
@@ -12,7 +13,8 @@ use sampler_client::{Colour, Mixture, Sample, blocking::Sampler};
 use serde_json::{Value, json};
 use smt_client::blocking::{Connection, Iter, PresenceSession, Wallet, rows};
 use smt_client::{
-    Address, ByteArray, Bytes, Event, Gas, Key, Operation, Pay, Payment, Payout, Result, Signer, Signing,
+    Address, ByteArray, Bytes, Event, Gas, Key, Operation, Pay, Payment, Payout, Result, Signer,
+    Signing,
 };
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -70,7 +72,9 @@ struct Client {
 impl Client {
     fn new(options: &Value) -> Result<Client> {
         let text = |name: &str| options[name].as_str().unwrap();
-        let mut builder = Connection::builder(options["endpoints"].as_array().unwrap().iter().flat_map(Value::as_str));
+        let mut builder = Connection::builder(
+            options["endpoints"].as_array().unwrap().iter().flat_map(Value::as_str),
+        );
         if let Some(genesis) = options["genesis"].as_str() {
             builder = builder.genesis_hex(genesis);
         }
@@ -83,7 +87,8 @@ impl Client {
             kind => Box::new(Foreign { key, is_wrong: kind == "wrong" }),
         };
         let connection = builder.build()?;
-        let connection = if options["own_gas"] == true { connection.with_own_gas() } else { connection };
+        let connection =
+            if options["own_gas"] == true { connection.with_own_gas() } else { connection };
         Ok(Client { options: options.clone(), connection, object: text("object").parse()?, signer })
     }
 
@@ -121,13 +126,18 @@ impl Runner {
             "watch" => self.watched = Some(self.sampler().total().watch()),
             "follow" => self.operations = Some(self.sampler().operations(step.0[1].as_u64())?),
             "events" => self.events = Some(self.sampler().on_added(step.0[1].as_u64())?),
-            "incoming" => self.incoming = Some(self.connection().incoming(step.text(1).parse()?, step.0[2].as_str())),
+            "incoming" => {
+                self.incoming =
+                    Some(self.connection().incoming(step.text(1).parse()?, step.0[2].as_str()))
+            }
             "received" => return next(&mut self.incoming).map(payment),
             "watched" => return Ok(json!(next(&mut self.watched)?)),
             "operation" => return next(&mut self.operations).map(operation),
             "event" => {
                 let Event { value, ordinal, caller, .. } = next(&mut self.events)?;
-                return Ok(json!({ "value": value, "ordinal": ordinal, "caller": caller.to_string() }));
+                return Ok(
+                    json!({ "value": value, "ordinal": ordinal, "caller": caller.to_string() }),
+                );
             }
             _ => return self.use_application(step),
         }
@@ -140,15 +150,23 @@ impl Runner {
         let status = || step.text(1).repeat(step.number(2) as usize);
         match step.text(0) {
             "create" => {
-                let (signer, total) = (&*self.client().signer, step.0[2].as_i64().map(|total| total as i32));
+                let (signer, total) =
+                    (&*self.client().signer, step.0[2].as_i64().map(|total| total as i32));
                 let program = connection.publish(&fs::read(step.text(1)).unwrap(), signer)?;
-                return Ok(json!(Sampler::create(&connection, program, signer, total)?.object_address().to_string()));
+                return Ok(json!(
+                    Sampler::create(&connection, program, signer, total)?
+                        .object_address()
+                        .to_string()
+                ));
             }
             "me" => return sampler.me().get().map(caller),
             "me as" => {
                 let key = step.0[1].as_str().map(Key::import).transpose()?;
                 let signer = key.as_ref().map(|key| key as &dyn Signer);
-                return Sampler::new(&connection, sampler.object_address(), signer).me().get().map(caller);
+                return Sampler::new(&connection, sampler.object_address(), signer)
+                    .me()
+                    .get()
+                    .map(caller);
             }
             "watch me" => self.callers = Some(sampler.me().watch()),
             "watched me" => return next(&mut self.callers).map(caller),
@@ -170,7 +188,11 @@ impl Runner {
         let (client, connection, sampler) = (self.client(), self.connection(), self.sampler());
         Ok(match step.text(0) {
             "address" => {
-                json!(Key::import(&Key::import(step.text(1))?.export())?.address(connection.prefix()?).to_string())
+                json!(
+                    Key::import(&Key::import(step.text(1))?.export())?
+                        .address(connection.prefix()?)
+                        .to_string()
+                )
             }
             "echo" => {
                 let sample = sample(step.text(1).parse()?);
@@ -199,22 +221,31 @@ impl Runner {
             "paid" => json!(sampler.paid(step.text(1)).get()?),
             "watch many" => {
                 let texts = (0..step.number(1)).map(|at| at.to_string());
-                let mut watches: Vec<_> = texts.map(|text| (sampler.note(&text).watch(), text)).collect();
-                let own = watches.iter_mut().map(|(watch, text)| Ok(u32::from(watch.next().unwrap()?.text == *text)));
+                let mut watches: Vec<_> =
+                    texts.map(|text| (sampler.note(&text).watch(), text)).collect();
+                let own = watches
+                    .iter_mut()
+                    .map(|(watch, text)| Ok(u32::from(watch.next().unwrap()?.text == *text)));
                 json!(own.sum::<Result<u32>>()?)
             }
             "proof" => sampler.proof_of(step.text(1))?["proof"].clone(),
             "publish" => {
-                let program = connection.publish(&fs::read(step.text(1)).unwrap(), &*client.signer)?;
+                let program =
+                    connection.publish(&fs::read(step.text(1)).unwrap(), &*client.signer)?;
                 json!(connection.create(program, &*client.signer)?.to_string())
             }
             "publish near" => {
                 let connection = connection.near(step.text(2).parse()?);
-                let program = connection.publish(&fs::read(step.text(1)).unwrap(), &*client.signer)?;
+                let program =
+                    connection.publish(&fs::read(step.text(1)).unwrap(), &*client.signer)?;
                 json!(connection.create(program, &*client.signer)?.to_string())
             }
             "hand over" => {
-                json!(connection.hand_over(step.text(1).parse()?, step.text(2).parse()?, &*client.signer)?)
+                json!(connection.hand_over(
+                    step.text(1).parse()?,
+                    step.text(2).parse()?,
+                    &*client.signer
+                )?)
             }
             "buy" => {
                 let amount = step.0[2].as_u64().unwrap_or(0);
@@ -224,14 +255,20 @@ impl Runner {
             "pay out" => json!(sampler.pay_out(step.text(1).parse()?, step.number(2))?),
             "simulate add" => {
                 let tried = sampler.simulate::<i32>(ADD, &[&(step.number(1) as i32)])?;
-                let outcome = tried.answer.map_or_else(|error| json!(error.kind), |total| json!(total));
+                let outcome =
+                    tried.answer.map_or_else(|error| json!(error.kind), |total| json!(total));
                 json!({ "outcome": outcome, "has_cost": tried.fuel.min(tried.gas).min(tried.price) > 0 })
             }
             "gas" => {
-                let Gas { sponsor, balance, member_rate, guests_rate, .. } = connection.gas(step.text(1).parse()?)?;
+                let Gas { sponsor, balance, member_rate, guests_rate, .. } =
+                    connection.gas(step.text(1).parse()?)?;
                 json!({ "sponsor": sponsor.to_string(), "balance": balance, "member_rate": member_rate, "guests_rate": guests_rate })
             }
-            "give gas" => json!(connection.give_gas(step.text(1).parse()?, step.number(2), &*client.signer)?),
+            "give gas" => json!(connection.give_gas(
+                step.text(1).parse()?,
+                step.number(2),
+                &*client.signer
+            )?),
             "open calls" => json!(connection.open_calls()?.len()),
             "finish calls" => {
                 let outcomes = connection.finish_calls()?.into_iter();
@@ -248,7 +285,8 @@ impl Runner {
         let wallet = || Wallet::new(&connection, signer, folder).with_idempotency_period(period);
         // The terms begin at `at`.
         let pay = |at: usize, wait: Option<smt_client::Stage>| {
-            let (payee, amount, memo) = (step.text(at).parse()?, step.number(at + 1), step.text(at + 2));
+            let (payee, amount, memo) =
+                (step.text(at).parse()?, step.number(at + 1), step.text(at + 2));
             let paid = match step.0[5].as_str() {
                 Some(key) => wallet().pay_once(key, payee, amount, memo, wait),
                 None => wallet().pay(payee, amount, memo, wait),
@@ -266,12 +304,16 @@ impl Runner {
                         .map(drop)?
                 )
             }
-            "buy storage" => json!(wallet().buy_storage(step.text(1).parse()?, step.number(2)).map(drop)?),
+            "buy storage" => {
+                json!(wallet().buy_storage(step.text(1).parse()?, step.number(2)).map(drop)?)
+            }
             "balance" => json!(wallet().balance()?),
             "pay" => pay(1, serde_json::from_value(step.0[4].clone()).unwrap())?,
             "pay many" => {
                 let outcomes = wallet().pay_many(&payouts(step)?)?.into_iter();
-                outcomes.map(|paid| paid.map_or_else(|error| json!({ "fails": error.kind }), payment)).collect()
+                outcomes
+                    .map(|paid| paid.map_or_else(|error| json!({ "fails": error.kind }), payment))
+                    .collect()
             }
             "time many" => {
                 let (wallet, payouts, start) = (wallet(), payouts(step)?, Instant::now());
@@ -285,7 +327,9 @@ impl Runner {
                 }
                 json!(start.elapsed().as_secs_f64() * 1e3)
             }
-            "pay together" => json!(together(step.number(1), |_| pay(2, Some(smt_client::Stage::Final)))?),
+            "pay together" => {
+                json!(together(step.number(1), |_| pay(2, Some(smt_client::Stage::Final)))?)
+            }
             "open payments" => {
                 let open = wallet().open_payments()?.into_iter().map(|open| {
                     json!({
@@ -297,10 +341,18 @@ impl Runner {
             }
             "finish payments" => {
                 let outcomes = wallet().finish_payments()?.into_iter();
-                outcomes.map(|(_, paid)| paid.map_or_else(|error| json!({ "fails": error.kind }), payment)).collect()
+                outcomes
+                    .map(|(_, paid)| {
+                        paid.map_or_else(|error| json!({ "fails": error.kind }), payment)
+                    })
+                    .collect()
             }
-            "history" => json!(wallet().history()?.map(|entry| Ok(entry?.id)).collect::<Result<Vec<_>>>()?),
-            "verify receipt" => payment(connection.verify_receipt(&hex::decode(step.text(1)).unwrap())?),
+            "history" => {
+                json!(wallet().history()?.map(|entry| Ok(entry?.id)).collect::<Result<Vec<_>>>()?)
+            }
+            "verify receipt" => {
+                payment(connection.verify_receipt(&hex::decode(step.text(1)).unwrap())?)
+            }
             verb => panic!("unknown verb {verb}"),
         })
     }
@@ -323,7 +375,12 @@ impl Runner {
 fn payouts(step: &Step) -> Result<Vec<Payout>> {
     let payout = |fields: Step| {
         let (memo, idempotency_key) = (fields.text(2).into(), fields.text(3).into());
-        Ok(Payout { payee: fields.text(0).parse()?, amount: fields.number(1), memo, idempotency_key })
+        Ok(Payout {
+            payee: fields.text(0).parse()?,
+            amount: fields.number(1),
+            memo,
+            idempotency_key,
+        })
     };
     step.0[1].as_array().unwrap().iter().cloned().map(Step).map(payout).collect()
 }
@@ -346,8 +403,14 @@ fn mixture() -> Mixture {
         wide: (1, u128::MAX, -1 << 64, i128::MIN),
         single: 1.5,
         letter: '🍵',
-        blobs: sampler_client::PairOfBytesAndByteArray { first: Bytes(vec![200]), second: ByteArray([1, 2]) },
-        lists: sampler_client::PairOfArrayOfU8AndListOfTupleOfI8AndI8 { first: [3, 4], second: vec![(1, -1)] },
+        blobs: sampler_client::PairOfBytesAndByteArray {
+            first: Bytes(vec![200]),
+            second: ByteArray([1, 2]),
+        },
+        lists: sampler_client::PairOfArrayOfU8AndListOfTupleOfI8AndI8 {
+            first: [3, 4],
+            second: vec![(1, -1)],
+        },
         colours: [Colour::Red, Colour::Green].into(),
         scores: [("a".into(), 5)].into(),
         by_record: vec![(sampler_client::PairOfU8AndBool { first: 1, second: true }, 2)],
@@ -373,7 +436,9 @@ fn payment(paid: Payment) -> Value {
     })
 }
 
-fn operation(Operation { answer: outcome, events, log, origin, amount, sent, gas, .. }: Operation) -> Value {
+fn operation(
+    Operation { answer: outcome, events, log, origin, amount, sent, gas, .. }: Operation,
+) -> Value {
     let events: Vec<_> = events.into_iter().map(|event| event.name).collect();
     json!({
         "outcome": answer(outcome), "events": events, "log": log, "origin": origin, "amount": amount, "sent": sent.len(),
@@ -382,7 +447,10 @@ fn operation(Operation { answer: outcome, events, log, origin, amount, sent, gas
 }
 
 /// The results of so many threads.
-fn together<T: Send>(count: u64, work: impl Fn(usize) -> Result<T> + Copy + Send) -> Result<Vec<T>> {
+fn together<T: Send>(
+    count: u64,
+    work: impl Fn(usize) -> Result<T> + Copy + Send,
+) -> Result<Vec<T>> {
     thread::scope(|scope| {
         let threads: Vec<_> = (0..count as usize).map(|at| scope.spawn(move || work(at))).collect();
         threads.into_iter().map(|thread| thread.join().unwrap()).collect()

@@ -1,8 +1,9 @@
 //! The same client for code without `async`.
 //!
-//! Each type here wraps the one of the same name, and waits for its futures with [`block_on`]. One background thread serves the sockets of
-//! all blocking connections. Threads may share everything but an iterator. To cancel a function from another thread,
-//! [close](Connection::close) its connection.
+//! Each type here wraps the one of the same name, and waits for its futures with [`block_on`]. One
+//! background thread serves the sockets of all blocking connections. Threads may share everything
+//! but an iterator. To cancel a function from another thread, [close](Connection::close) its
+//! connection.
 
 mod connection;
 mod object;

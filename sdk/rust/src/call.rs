@@ -1,10 +1,12 @@
 //! Calls that change an object.
 //!
-//! A call is signed once and resent as the same bytes, so it runs at most once, whatever an endpoint answers. An error before the
-//! signature means that nothing has happened. After it, every failure to get an outcome is `outcome_unknown`.
+//! A call is signed once and resent as the same bytes, so it runs at most once, whatever an
+//! endpoint answers. An error before the signature means that nothing has happened. After it, every
+//! failure to get an outcome is `outcome_unknown`.
 //!
-//! An endpoint can turn a call away, because nobody pays for it or because it has failed a guest's trial. That ends the call only if no
-//! other attempt may have been accepted, or once the call has expired.
+//! An endpoint can turn a call away, because nobody pays for it or because it has failed a guest's
+//! trial. That ends the call only if no other attempt may have been accepted, or once the call has
+//! expired.
 
 mod journal;
 
@@ -26,14 +28,23 @@ use tokio::time::Instant;
 
 /// The registry's limit. A node lowers it to the limit of the object that is called.
 const FUEL: u64 = 60_000_000;
-/// How far a shard's time may be ahead of this machine's: a day, which covers a clock that was set to the wrong time zone. A node that lies
-/// about it could hold a call back for so long.
+/// How far a shard's time may be ahead of this machine's: a day, which covers a clock that was set
+/// to the wrong time zone. A node that lies about it could hold a call back for so long.
 const AHEAD_US_MAX: i64 = 86_400_000_000;
-/// The same bytes are sent until they expire, and then for half a minute more: an expired call is answered with its outcome.
+/// The same bytes are sent until they expire, and then for half a minute more: an expired call is
+/// answered with its outcome.
 const OUTCOME_PATIENCE: Duration = Duration::from_micros(CALL_US).saturating_add(PATIENCE);
-/// To a user, these kinds mean that nothing was sent. So they are never reported for a signed call, even if the endpoint uses them.
-const UNSENT: &[&str] =
-    &["cancelled", "closed", "no_genesis", "timeout", "unreachable", "wrong_clock", "wrong_network"];
+/// To a user, these kinds mean that nothing was sent. So they are never reported for a signed call,
+/// even if the endpoint uses them.
+const UNSENT: &[&str] = &[
+    "cancelled",
+    "closed",
+    "no_genesis",
+    "timeout",
+    "unreachable",
+    "wrong_clock",
+    "wrong_network",
+];
 
 /// A call that has run and succeeded, according to the endpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,8 +83,8 @@ enum Sent {
 }
 
 impl Sent {
-    /// The result for the caller. If that settles the call, it leaves the journal. Nothing is awaited here, so that cancelling cannot lose
-    /// an outcome that the journal has forgotten.
+    /// The result for the caller. If that settles the call, it leaves the journal. Nothing is
+    /// awaited here, so that cancelling cannot lose an outcome that the journal has forgotten.
     fn report(self, record: Option<Record>) -> Result<Outcome> {
         match self {
             Sent::Settled(outcome) => {
@@ -86,8 +97,8 @@ impl Sent {
 }
 
 impl Connection {
-    /// The calls in the [journal](crate::Builder::journal) whose outcome no caller has received and that no process is sending, oldest first.
-    /// Without a journal there are none.
+    /// The calls in the [journal](crate::Builder::journal) whose outcome no caller has received and
+    /// that no process is sending, oldest first. Without a journal there are none.
     pub async fn open_calls(&self) -> Result<Vec<OpenCall>> {
         let Some(folder) = self.journal() else { return Ok(Vec::new()) };
         let network = self.network().await?;
@@ -102,13 +113,15 @@ impl Connection {
         Ok(Journal::new(folder, network.hash()).list().await?.into_iter().map(open).collect())
     }
 
-    /// Resends an open call as the same bytes, and returns its outcome. It stays open if no node answers in time.
+    /// Resends an open call as the same bytes, and returns its outcome. It stays open if no node
+    /// answers in time.
     pub async fn finish_call(&self, call: &OpenCall) -> Result<Outcome> {
         let (sent, record) = self.resend(call).await;
         sent.report(record)
     }
 
-    /// Finishes all [open calls](Self::open_calls), oldest first, and returns each with its outcome.
+    /// Finishes all [open calls](Self::open_calls), oldest first, and returns each with its
+    /// outcome.
     pub async fn finish_calls(&self) -> Result<Vec<(OpenCall, Result<Outcome>)>> {
         let (start, mut resent) = (Instant::now(), Vec::new());
         for call in self.open_calls().await? {
@@ -117,7 +130,8 @@ impl Connection {
         Ok(resent.into_iter().map(|((sent, record), call)| (call, sent.report(record))).collect())
     }
 
-    /// Signs a call and sends it. Only a call that is known to have run leaves its lane to the next one.
+    /// Signs a call and sends it. Only a call that is known to have run leaves its lane to the next
+    /// one.
     pub(crate) async fn operate(
         &self,
         signer: &Checked,
@@ -129,9 +143,11 @@ impl Connection {
         check_length(arguments)?;
         let lane = self.objects().shared(object).lane(*caller.as_bytes(), self.payer);
         // By default it waits for the key's earlier calls, which have their own timeouts.
-        let mut last = self.within(self.deadline(TIMEOUT_MAX), async { Ok(lane.lock().await) }).await?;
+        let mut last =
+            self.within(self.deadline(TIMEOUT_MAX), async { Ok(lane.lock().await) }).await?;
         let network = self.since(start).network().await?;
-        let (signed, lane) = self.since(start).sign_call(signer, last.take(), object, method, arguments).await?;
+        let (signed, lane) =
+            self.since(start).sign_call(signer, last.take(), object, method, arguments).await?;
         let record = match self.call_journal(&network) {
             Some(journal) => Some(journal.insert(&signed).await?),
             None => None,
@@ -141,7 +157,8 @@ impl Connection {
         outcome
     }
 
-    /// Signs the next call of a lane, or the first of a new one. Returns it with the lane as it is once the call has run.
+    /// Signs the next call of a lane, or the first of a new one. Returns it with the lane as it is
+    /// once the call has run.
     pub(crate) async fn sign_call(
         &self,
         signer: &Checked,
@@ -164,12 +181,17 @@ impl Connection {
             seq: Seq(lane.next),
             expires_us: (now_us() + CALL_US).saturating_add_signed(lane.ahead_us),
             fuel: FUEL,
-            payer: if raw == registry_of(raw.shard(network.genesis().level)) { Payer::Caller } else { self.payer },
+            payer: if raw == registry_of(raw.shard(network.genesis().level)) {
+                Payer::Caller
+            } else {
+                self.payer
+            },
             method,
             arguments: Bounded::truncated(check_length(arguments)?.to_vec()),
         };
-        let signature =
-            self.within(self.since(start).deadline(OUTCOME_PATIENCE), signer.sign(operation.id().0)).await?;
+        let signature = self
+            .within(self.since(start).deadline(OUTCOME_PATIENCE), signer.sign(operation.id().0))
+            .await?;
         Ok((SignedOperation { operation, signature }, Lane { next: lane.next + 1, ..lane }))
     }
 
@@ -179,13 +201,15 @@ impl Connection {
 
     async fn new_lane(&self, object: Address) -> Result<Lane> {
         let params = json!({ "object": object.to_string() });
-        let time_us: u64 = self.fetch("smt_getTime", &params, |reply| field(&reply, "time_us")).await?;
+        let time_us: u64 =
+            self.fetch("smt_getTime", &params, |reply| field(&reply, "time_us")).await?;
         let opened_at_us = now_us();
         let ahead_us = time_us.checked_signed_diff(opened_at_us).unwrap_or(i64::MAX);
         if ahead_us > AHEAD_US_MAX {
             let hours = ahead_us / 3_600_000_000;
             let text = format!(
-                "this machine's clock is {hours} hours behind the shard's time; if it is right, use another node or tell the operators"
+                "this machine's clock is {hours} hours behind the shard's time; if it is right, \
+                 use another node or tell the operators"
             );
             return Err(Error::new("wrong_clock", text));
         }
@@ -195,36 +219,49 @@ impl Connection {
     async fn resend(&self, call: &OpenCall) -> (Sent, Option<Record>) {
         let start = Instant::now();
         let record = match self.network().await {
-            Ok(network) => self.call_journal(&network).and_then(|journal| journal.claim(&call.signed)),
+            Ok(network) => {
+                self.call_journal(&network).and_then(|journal| journal.claim(&call.signed))
+            }
             Err(error) => return (Sent::Open(unknown(&call.signed, &error)), None),
         };
         (self.since(start).send(&call.signed, call.object, true).await, record)
     }
 
-    /// Sends the same bytes until the answer is definite. `is_resent`: an endpoint may have accepted them before.
+    /// Sends the same bytes until the answer is definite. `is_resent`: an endpoint may have
+    /// accepted them before.
     async fn send(&self, signed: &SignedOperation, object: Address, is_resent: bool) -> Sent {
-        let (params, id) = (json!({ "operation": hex::encode(signed.to_bytes()) }), signed.operation.id().0);
+        let (params, id) =
+            (json!({ "operation": hex::encode(signed.to_bytes()) }), signed.operation.id().0);
         let read = |reply: Value| {
             if digest_field(&reply, "id")? != id {
                 return Err(unreadable("id"));
             }
-            Ok(Outcome { id: id.to_hex(), ordinal: field(&reply, "ordinal")?, answer: hex_field(&reply, "answer")? })
+            Ok(Outcome {
+                id: id.to_hex(),
+                ordinal: field(&reply, "ordinal")?,
+                answer: hex_field(&reply, "answer")?,
+            })
         };
         let others = AtomicUsize::new(self.endpoint_count() - 1);
-        let has_other = || others.fetch_update(SeqCst, SeqCst, |others| others.checked_sub(1)).is_ok();
-        let (deadline, may_be_accepted) = (self.deadline(OUTCOME_PATIENCE), AtomicBool::new(is_resent));
+        let has_other =
+            || others.fetch_update(SeqCst, SeqCst, |others| others.checked_sub(1)).is_ok();
+        let (deadline, may_be_accepted) =
+            (self.deadline(OUTCOME_PATIENCE), AtomicBool::new(is_resent));
         let turned_away = Mutex::new(None);
         let attempt = || async {
             let is_in_doubt = may_be_accepted.swap(true, SeqCst);
             self.call("smt_submitOperation", &params).await.and_then(read).map_err(|mut error| {
-                // At `seq_conflict` ours may still win in other replicas, and others may know what one has forgotten.
-                error.retryable |=
-                    error.is(&["seq_conflict"]) || error.is(&["outcome_unknown", "pruned"]) && has_other();
+                // At `seq_conflict` ours may still win in other replicas, and others may know what
+                // one has forgotten.
+                error.retryable |= error.is(&["seq_conflict"])
+                    || error.is(&["outcome_unknown", "pruned"]) && has_other();
                 if is_turned_away(&error) {
                     *lock(&turned_away) = Some(Error { retryable: false, ..error.clone() });
                     let wait = Duration::from_millis(error.number("retry_after_ms").unwrap_or(0));
-                    let is_worth_waiting = wait < deadline.saturating_duration_since(Instant::now());
-                    error.retryable = is_in_doubt || error.is(&["rate_used_up"]) && is_worth_waiting;
+                    let is_worth_waiting =
+                        wait < deadline.saturating_duration_since(Instant::now());
+                    error.retryable =
+                        is_in_doubt || error.is(&["rate_used_up"]) && is_worth_waiting;
                 }
                 if is_turned_away(&error) || error.is(&["rate_limited", "unreachable"]) {
                     may_be_accepted.store(is_in_doubt, SeqCst);
@@ -238,8 +275,12 @@ impl Connection {
         let cannot_run = !may_be_accepted.into_inner() || error.is(&["operation_expired"]);
         match lock(&turned_away).take() {
             Some(why) if cannot_run => Sent::Settled(Err(why)),
-            why if error.retryable || error.is(UNSENT) => Sent::Open(unknown(signed, &why.unwrap_or(error))),
-            _ if error.is(&["outcome_unknown", "pruned"]) => Sent::Settled(Err(unknown(signed, &error))),
+            why if error.retryable || error.is(UNSENT) => {
+                Sent::Open(unknown(signed, &why.unwrap_or(error)))
+            }
+            _ if error.is(&["outcome_unknown", "pruned"]) => {
+                Sent::Settled(Err(unknown(signed, &error)))
+            }
             _ => Sent::Settled(Err(error)),
         }
     }
@@ -248,15 +289,20 @@ impl Connection {
 /// Refuses arguments that no node accepts.
 pub(crate) fn check_length(arguments: &[u8]) -> Result<&[u8]> {
     if arguments.len() > MAX_ARGUMENT_BYTES {
-        let text = format!("the arguments have {} bytes; at most {MAX_ARGUMENT_BYTES} are allowed", arguments.len());
+        let text = format!(
+            "the arguments have {} bytes; at most {MAX_ARGUMENT_BYTES} are allowed",
+            arguments.len()
+        );
         return Err(Error::new("invalid_value", text));
     }
     Ok(arguments)
 }
 
-/// Whether the endpoint has not accepted a call because nobody pays for it, or because it has failed a guest's trial.
+/// Whether the endpoint has not accepted a call because nobody pays for it, or because it has
+/// failed a guest's trial.
 fn is_turned_away(error: &Error) -> bool {
-    (error.is(&["no_gas", "rate_used_up"]) || error.details.contains_key("tried")) && error.number("ordinal").is_none()
+    (error.is(&["no_gas", "rate_used_up"]) || error.details.contains_key("tried"))
+        && error.number("ordinal").is_none()
 }
 
 /// The ordinal of a call that has run, whether it has succeeded or failed.
@@ -266,7 +312,8 @@ fn ordinal(outcome: &Result<Outcome>) -> Option<u64> {
 
 /// It is not retryable, because calling again would sign a second call.
 fn unknown(signed: &SignedOperation, cause: &Error) -> Error {
-    let details = [("id", signed.operation.id().0.to_hex()), ("operation", hex::encode(signed.to_bytes()))];
+    let details =
+        [("id", signed.operation.id().0.to_hex()), ("operation", hex::encode(signed.to_bytes()))];
     let details = details.into_iter().chain([("cause", cause.kind.clone())]);
     let text = format!("no node has told whether the call has run: {cause}");
     Error {

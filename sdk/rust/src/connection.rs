@@ -1,7 +1,8 @@
 //! Calls that outlast failing endpoints.
 //!
-//! A connection has one socket at a time. [`Connection::call`] is one attempt on it. [`Connection::repeat`] retries until a deadline, and
-//! moves on to the next endpoint after an error that another one may not have. Once the genesis is known, only endpoints that name it are
+//! A connection has one socket at a time. [`Connection::call`] is one attempt on it.
+//! [`Connection::repeat`] retries until a deadline, and moves on to the next endpoint after an
+//! error that another one may not have. Once the genesis is known, only endpoints that name it are
 //! used.
 
 mod builder;
@@ -36,12 +37,22 @@ pub(crate) const TIMEOUT_MAX: Duration = Duration::from_secs(30 * 365 * 24 * 3_6
 const PAUSE_MS_MIN: u64 = 50;
 const PAUSE_MS_MAX: u64 = 2_000;
 /// After these errors another endpoint may do better. A socket that has failed is replaced anyway.
-const ELSEWHERE: &[&str] =
-    &["bad_reply", "behind", "internal", "outcome_unknown", "pruned", "shard_unavailable", "timeout", "wrong_network"];
+const ELSEWHERE: &[&str] = &[
+    "bad_reply",
+    "behind",
+    "internal",
+    "outcome_unknown",
+    "pruned",
+    "shard_unavailable",
+    "timeout",
+    "wrong_network",
+];
 
-/// Connects to one of several endpoints of a network, and to the next if that one fails. All calls and watches share one WebSocket.
+/// Connects to one of several endpoints of a network, and to the next if that one fails. All calls
+/// and watches share one WebSocket.
 ///
-/// Clones are the same connection, and it closes with the last of them. Its futures need a tokio runtime. Drop one to cancel it.
+/// Clones are the same connection, and it closes with the last of them. Its futures need a tokio
+/// runtime. Drop one to cancel it.
 #[derive(Clone)]
 pub struct Connection {
     inner: Arc<Inner>,
@@ -74,7 +85,8 @@ struct Route {
     link: Option<Arc<Link>>,
     /// Index of the endpoint to try next.
     next: usize,
-    /// How often an endpoint was left, so that callers who have met the same failure leave only once.
+    /// How often an endpoint was left, so that callers who have met the same failure leave only
+    /// once.
     turn: u64,
     /// The genesis hash that the last endpoint has named.
     claimed: Option<Digest>,
@@ -97,8 +109,9 @@ pub(crate) struct Link {
 }
 
 impl Connection {
-    /// A connection that reads from any network, but signs only for a development network. For others, name the
-    /// [genesis](Builder::genesis). Takes URLs with `ws`, `wss`, `http` or `https`. The first call connects.
+    /// A connection that reads from any network, but signs only for a development network. For
+    /// others, name the [genesis](Builder::genesis). Takes URLs with `ws`, `wss`, `http` or
+    /// `https`. The first call connects.
     pub fn new(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Connection> {
         Connection::builder(endpoints).build()
     }
@@ -108,14 +121,16 @@ impl Connection {
         Builder::new(endpoints)
     }
 
-    /// The same connection, but each function of it and of the clients made from it gives up after this time. By default that is half a
-    /// minute, and a signed call waits two and a half minutes for its outcome.
+    /// The same connection, but each function of it and of the clients made from it gives up after
+    /// this time. By default that is half a minute, and a signed call waits two and a half minutes
+    /// for its outcome.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Connection {
         Connection { timeout: Some(timeout.min(TIMEOUT_MAX)), ..self.clone() }
     }
 
-    /// The same connection, but its requests log in with this key if the endpoint asks for a login. The client of an object does that by itself.
+    /// The same connection, but its requests log in with this key if the endpoint asks for a login.
+    /// The client of an object does that by itself.
     #[must_use]
     pub fn with_login(&self, signer: &dyn Signer) -> Connection {
         Connection { reader: Some(Checked::new(signer)), ..self.clone() }
@@ -127,27 +142,31 @@ impl Connection {
         Connection { journal: Some(folder.into()), ..self.clone() }
     }
 
-    /// The same connection, but it publishes programs in the shard of `address`, and creates objects in its family. Only objects of one
-    /// family can call each other directly.
+    /// The same connection, but it publishes programs in the shard of `address`, and creates
+    /// objects in its family. Only objects of one family can call each other directly.
     #[must_use]
     pub fn near(&self, address: Address) -> Connection {
         Connection { near: Some(address), ..self.clone() }
     }
 
-    /// The same connection, but the signer's own gas pays for the calls of clients made from it. By default the object pays. Calls with
-    /// different payers may overtake each other.
+    /// The same connection, but the signer's own gas pays for the calls of clients made from it. By
+    /// default the object pays. Calls with different payers may overtake each other.
     #[must_use]
     pub fn with_own_gas(&self) -> Connection {
         Connection { payer: Payer::Caller, ..self.clone() }
     }
 
-    /// Like [`Builder::network`], for a caller that learns the network only after connecting. It applies to all clones.
+    /// Like [`Builder::network`], for a caller that learns the network only after connecting. It
+    /// applies to all clones.
     ///
     /// # Errors
     /// `invalid_value` if the connection has another genesis.
     pub fn set_network(&self, network: Network) -> Result<()> {
         if !self.fits(network.hash()) {
-            return Err(Error::new("invalid_value", "the network has another genesis hash than the connection"));
+            return Err(Error::new(
+                "invalid_value",
+                "the network has another genesis hash than the connection",
+            ));
         }
         // If the connection has its network already, that is the same one.
         drop(self.inner.network.set(network));
@@ -159,7 +178,8 @@ impl Connection {
         self.timeout
     }
 
-    /// Ends all calls and watches with the error `closed`, or with `outcome_unknown` if they have signed something.
+    /// Ends all calls and watches with the error `closed`, or with `outcome_unknown` if they have
+    /// signed something.
     pub fn close(&self) {
         self.inner.is_closed.send_replace(true);
         if let Some(link) = lock(&self.inner.route).link.take() {
@@ -170,8 +190,8 @@ impl Connection {
     /// The network, from a genesis file that is verified against its hash. It is fetched once.
     ///
     /// # Errors
-    /// `wrong_network` if no endpoint has the connection's genesis; `no_genesis` if the connection names none, unless this is a development
-    /// network.
+    /// `wrong_network` if no endpoint has the connection's genesis; `no_genesis` if the connection
+    /// names none, unless this is a development network.
     pub async fn network(&self) -> Result<Network> {
         if let Some(network) = self.inner.network.get() {
             return Ok(network.clone());
@@ -190,7 +210,8 @@ impl Connection {
         self.repeat(self.deadline(PATIENCE), attempt).await
     }
 
-    /// What the network's addresses begin with. If the connection knows no genesis, this is the endpoint's word.
+    /// What the network's addresses begin with. If the connection knows no genesis, this is the
+    /// endpoint's word.
     pub async fn prefix(&self) -> Result<Prefix> {
         if self.expected().is_some() {
             return Ok(self.network().await?.prefix());
@@ -200,25 +221,40 @@ impl Connection {
 
     /// Makes one attempt at one JSON-RPC call, and returns its result.
     pub async fn call(&self, method: &str, params: &Value) -> Result<Value> {
-        let send = |link: Arc<Link>, login| async move { link.socket.call(method, params, login).await };
+        let send =
+            |link: Arc<Link>, login| async move { link.socket.call(method, params, login).await };
         // Without a timeout of the user's, those of the socket apply.
         self.within(self.deadline(TIMEOUT_MAX), self.logged_in(false, send)).await
     }
 
-    /// Repeats a JSON-RPC call until its answer is definite or the time is over. All calls but the faucet may be repeated.
+    /// Repeats a JSON-RPC call until its answer is definite or the time is over. All calls but the
+    /// faucet may be repeated.
     pub async fn insist(&self, method: &str, params: &Value) -> Result<Value> {
         self.fetch(method, params, Ok).await
     }
 
-    /// Like [`insist`](Self::insist). A result that `read` finds malformed counts as a failed endpoint.
-    pub(crate) async fn fetch<T>(&self, method: &str, params: &Value, read: impl Fn(Value) -> Result<T>) -> Result<T> {
-        self.repeat(self.deadline(PATIENCE), || async { read(self.call(method, params).await?) }).await
+    /// Like [`insist`](Self::insist). A result that `read` finds malformed counts as a failed
+    /// endpoint.
+    pub(crate) async fn fetch<T>(
+        &self,
+        method: &str,
+        params: &Value,
+        read: impl Fn(Value) -> Result<T>,
+    ) -> Result<T> {
+        self.repeat(self.deadline(PATIENCE), || async { read(self.call(method, params).await?) })
+            .await
     }
 
-    /// Repeats an attempt while its error is retryable. The deadline and `close` also interrupt an attempt.
+    /// Repeats an attempt while its error is retryable. The deadline and `close` also interrupt an
+    /// attempt.
     ///
-    /// At the deadline it returns the last error, so that the user learns the cause. For a broken socket or reply, the kind is `timeout`.
-    pub(crate) async fn repeat<T, F>(&self, deadline: Instant, mut attempt: impl FnMut() -> F) -> Result<T>
+    /// At the deadline it returns the last error, so that the user learns the cause. For a broken
+    /// socket or reply, the kind is `timeout`.
+    pub(crate) async fn repeat<T, F>(
+        &self,
+        deadline: Instant,
+        mut attempt: impl FnMut() -> F,
+    ) -> Result<T>
     where
         F: Future<Output = Result<T>>,
     {
@@ -227,7 +263,9 @@ impl Connection {
             loop {
                 let turn = self.turn();
                 match attempt().await {
-                    Err(error) if error.retryable => retry.after(self, turn, cause.insert(error)).await,
+                    Err(error) if error.retryable => {
+                        retry.after(self, turn, cause.insert(error)).await
+                    }
                     definite => return Ok(definite),
                 }
             }
@@ -257,9 +295,12 @@ impl Connection {
 
     /// Waits for some work, or fails with `closed`.
     ///
-    /// The work moves to the heap first. An `async fn` would hold it twice, so futures would double with each layer, and overflow a
-    /// thread's stack in a build without optimisation.
-    pub(crate) fn while_open<T>(&self, work: impl Future<Output = Result<T>>) -> impl Future<Output = Result<T>> {
+    /// The work moves to the heap first. An `async fn` would hold it twice, so futures would double
+    /// with each layer, and overflow a thread's stack in a build without optimisation.
+    pub(crate) fn while_open<T>(
+        &self,
+        work: impl Future<Output = Result<T>>,
+    ) -> impl Future<Output = Result<T>> {
         let (work, mut is_closed) = (Box::pin(work), self.inner.is_closed.subscribe());
         async move {
             tokio::select! {
@@ -275,7 +316,8 @@ impl Connection {
         Instant::now() + self.timeout.unwrap_or(default)
     }
 
-    /// The same connection for one of several steps that began at `start`: it has what is left of the user's timeout.
+    /// The same connection for one of several steps that began at `start`: it has what is left of
+    /// the user's timeout.
     pub(crate) fn since(&self, start: Instant) -> Connection {
         let timeout = self.timeout.map(|timeout| timeout.saturating_sub(start.elapsed()));
         Connection { timeout, ..self.clone() }
@@ -325,18 +367,31 @@ impl Connection {
         }
         let is_foreign = |(_, error): &(_, Error)| error.is(&["wrong_network"]);
         let kind = if failures.iter().any(is_foreign) { "wrong_network" } else { "unreachable" };
-        let causes: Vec<_> = failures.iter().map(|(url, error)| format!("{}: {}", host(url), error.message)).collect();
+        let causes: Vec<_> = failures
+            .iter()
+            .map(|(url, error)| format!("{}: {}", host(url), error.message))
+            .collect();
         let kinds = failures.iter().map(|(_, error)| error.kind.as_str());
-        let cause = kinds.reduce(|one, other| if one == other { one } else { "several" }).unwrap_or_default();
+        let cause = kinds
+            .reduce(|one, other| if one == other { one } else { "several" })
+            .unwrap_or_default();
         let details = [("cause".to_owned(), cause.to_owned())].into();
-        Err(Error { retryable: !failures.iter().all(is_foreign), details, ..Error::new(kind, causes.join("; ")) })
+        Err(Error {
+            retryable: !failures.iter().all(is_foreign),
+            details,
+            ..Error::new(kind, causes.join("; "))
+        })
     }
 
     fn current(&self) -> Option<Arc<Link>> {
-        lock(&self.inner.route).link.clone().filter(|link| link.socket.is_open() && self.fits(link.genesis))
+        lock(&self.inner.route)
+            .link
+            .clone()
+            .filter(|link| link.socket.is_open() && self.fits(link.genesis))
     }
 
-    /// Advances before the endpoint is tried, so that callers with short timeouts get past one that never answers.
+    /// Advances before the endpoint is tried, so that callers with short timeouts get past one that
+    /// never answers.
     fn next_endpoint(&self) -> (usize, &Uri) {
         let mut route = lock(&self.inner.route);
         let index = route.next;
@@ -347,13 +402,18 @@ impl Connection {
     async fn open(&self, index: usize, url: &Uri) -> Result<Link> {
         let socket = Socket::open(url).await?;
         let no_params = json!({});
-        let info = round::within_rate_limit(|| socket.call("smt_nodeInfo", &no_params, None)).await?;
+        let info =
+            round::within_rate_limit(|| socket.call("smt_nodeInfo", &no_params, None)).await?;
         let genesis = digest_field(&info, "genesis_hash")?;
         if !self.fits(genesis) {
-            return Err(Error::new("wrong_network", format!("it belongs to another network, with genesis {genesis}")));
+            return Err(Error::new(
+                "wrong_network",
+                format!("it belongs to another network, with genesis {genesis}"),
+            ));
         }
         let prefix = Prefix::parse(&field::<String>(&info, "address_prefix")?);
-        let (host, logins) = (url.host().unwrap_or_default().to_ascii_lowercase(), Mutex::default());
+        let (host, logins) =
+            (url.host().unwrap_or_default().to_ascii_lowercase(), Mutex::default());
         let prefix = prefix.ok_or_else(|| unreadable("address_prefix"))?;
         Ok(Link { socket, host, logins, index, info, url: url.to_string(), genesis, prefix })
     }
@@ -369,8 +429,8 @@ impl Connection {
         Ok(route.link.insert(Arc::new(link)).clone())
     }
 
-    /// Goes on to the next endpoint, unless another caller has done so. The old socket closes when its calls have their replies, and
-    /// its watches then move.
+    /// Goes on to the next endpoint, unless another caller has done so. The old socket closes when
+    /// its calls have their replies, and its watches then move.
     fn leave(&self, turn: u64) {
         let mut route = lock(&self.inner.route);
         if route.turn == turn {
@@ -399,10 +459,12 @@ impl Connection {
 
     async fn fetch_network(&self) -> Result<Network> {
         let network = self.download_network().await?;
-        // A signature names only the network's number, and the endpoint could make up a genesis with any number.
+        // A signature names only the network's number, and the endpoint could make up a genesis
+        // with any number.
         if self.inner.genesis.is_none() && !network.is_development() {
-            let text = "this is no development network, so the connection must name its genesis. Get the hash from a source that you \
-                        trust, not from an endpoint, and use Connection::builder(endpoints).genesis_hex(HASH).build()";
+            let text = "this is no development network, so the connection must name its genesis. \
+                        Get the hash from a source that you trust, not from an endpoint, and use \
+                        Connection::builder(endpoints).genesis_hex(HASH).build()";
             return Err(Error::new("no_genesis", text));
         }
         Ok(network)
@@ -410,18 +472,23 @@ impl Connection {
 
     async fn download_network(&self) -> Result<Network> {
         let link = self.link().await?;
-        // The endpoint must not choose the kind of this error: `pay` passes it on, and it could be `paid`.
+        // The endpoint must not choose the kind of this error: `pay` passes it on, and it could be
+        // `paid`.
         let socket = &link.socket;
         let ask = |params: Value| async move {
             let reply = socket.call("smt_getGenesis", &params, None).await;
-            reply.map_err(|error| bad_reply(format!("the endpoint does not send its genesis: {error}")))
+            reply.map_err(|error| {
+                bad_reply(format!("the endpoint does not send its genesis: {error}"))
+            })
         };
         let reply = ask(json!({})).await?;
-        let length = field::<usize>(&reply, "file_bytes").ok().filter(|length| *length <= MAX_GENESIS_BYTES);
+        let length =
+            field::<usize>(&reply, "file_bytes").ok().filter(|length| *length <= MAX_GENESIS_BYTES);
         Ok(match (&self.inner.genesis_file, length.filter(|_| reply["file"].is_null())) {
             (Some(file), _) => Network::from_file(file, &reply, Some(link.genesis))?,
             (None, Some(length)) => {
-                let file = self.inner.downloads.finish(&link.url, link.genesis, length, ask).await?;
+                let file =
+                    self.inner.downloads.finish(&link.url, link.genesis, length, ask).await?;
                 Network::from_file(&file, &reply, Some(link.genesis))?
             }
             (None, None) => Network::from_reply(&reply, Some(link.genesis))?,
@@ -447,7 +514,8 @@ pub(crate) struct Retry {
 }
 
 impl Retry {
-    /// Leaves the endpoint of this `turn` if another may do better, and pauses, for longer each time.
+    /// Leaves the endpoint of this `turn` if another may do better, and pauses, for longer each
+    /// time.
     pub(crate) async fn after(&mut self, connection: &Connection, turn: u64, error: &Error) {
         if error.is(ELSEWHERE) {
             connection.leave(turn);

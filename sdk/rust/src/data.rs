@@ -64,7 +64,10 @@ impl<const LEN: usize> Data for ByteArray<LEN> {
         Ok(self.0.as_slice().into())
     }
     fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
-        need(Bytes::read(value, prefix)?.0.try_into().ok().map(ByteArray), "byte string of this length")
+        need(
+            Bytes::read(value, prefix)?.0.try_into().ok().map(ByteArray),
+            "byte string of this length",
+        )
     }
 }
 
@@ -73,7 +76,8 @@ impl Data for Address {
         Ok(Cbor::Bytes(self.within(prefix)?.0.into()))
     }
     fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
-        let bytes = need(value.into_bytes().ok().and_then(|bytes| bytes.try_into().ok()), "address")?;
+        let bytes =
+            need(value.into_bytes().ok().and_then(|bytes| bytes.try_into().ok()), "address")?;
         Ok(Address::new(prefix, smt_types::Address(bytes)))
     }
 }
@@ -92,7 +96,10 @@ impl<T: Data> Data for Vec<T> {
         array(self, prefix)
     }
     fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
-        need(value.into_array().ok(), "list")?.into_iter().map(|item| T::read(item, prefix)).collect()
+        need(value.into_array().ok(), "list")?
+            .into_iter()
+            .map(|item| T::read(item, prefix))
+            .collect()
     }
 }
 
@@ -116,14 +123,20 @@ impl<T: Data + Ord> Data for BTreeSet<T> {
 
 impl<K: Data + Ord, V: Data> Data for BTreeMap<K, V> {
     fn write(&self, prefix: Prefix) -> Result<Cbor> {
-        self.iter().map(|(key, value)| array([key as &dyn Data, value], prefix)).collect::<Result<_>>().map(Cbor::Array)
+        self.iter()
+            .map(|(key, value)| array([key as &dyn Data, value], prefix))
+            .collect::<Result<_>>()
+            .map(Cbor::Array)
     }
     fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
         Vec::<(K, V)>::read(value, prefix).map(Self::from_iter)
     }
 }
 
-fn array<'a, T: Data + ?Sized>(items: impl IntoIterator<Item = &'a T>, prefix: Prefix) -> Result<Cbor> {
+fn array<'a, T: Data + ?Sized>(
+    items: impl IntoIterator<Item = &'a T>,
+    prefix: Prefix,
+) -> Result<Cbor> {
     items.into_iter().map(|item| item.write(prefix)).collect::<Result<_>>().map(Cbor::Array)
 }
 
@@ -172,11 +185,16 @@ pub fn read_variant(value: Cbor, prefix: Prefix) -> Result<(u32, impl FnMut() ->
 /// A variant is its number, or an array of its number and its fields.
 #[doc(hidden)]
 pub fn write_variant(number: u32, fields: &[&dyn Data], prefix: Prefix) -> Result<Cbor> {
-    if fields.is_empty() { number.write(prefix) } else { array([&[&number as &dyn Data], fields].concat(), prefix) }
+    if fields.is_empty() {
+        number.write(prefix)
+    } else {
+        array([&[&number as &dyn Data], fields].concat(), prefix)
+    }
 }
 
-/// Declares a struct or an enum that is [`Data`]. A struct reads fields that an older writer lacks as `None`, and skips those of a newer one.
-/// An enum ends with `_ => Unknown`, the variant that stands for those of a newer writer.
+/// Declares a struct or an enum that is [`Data`]. A struct reads fields that an older writer lacks
+/// as `None`, and skips those of a newer one. An enum ends with `_ => Unknown`, the variant that
+/// stands for those of a newer writer.
 #[macro_export]
 macro_rules! data {
     (pub struct $name:ident { $(pub $field:ident: $type:ty,)* }) => {
@@ -230,7 +248,8 @@ macro_rules! data {
 /// Reads an answer or the value of an event.
 pub(crate) fn decode<T: Data>(bytes: &[u8], prefix: Prefix) -> Result<T> {
     let other = |why: String| {
-        let text = format!("the value is of another type; is this client that of the program? {why}");
+        let text =
+            format!("the value is of another type; is this client that of the program? {why}");
         Error::new("unexpected_answer", text)
     };
     let value = ciborium::from_reader(bytes).map_err(|error| other(error.to_string()))?;
@@ -244,7 +263,8 @@ pub(crate) fn arguments(values: &[&dyn Data], prefix: Prefix) -> Result<Vec<u8>>
     Ok(bytes)
 }
 
-/// Appends a value. ciborium alone would shorten floats, but programs take eight bytes, and one pattern of "not a number".
+/// Appends a value. ciborium alone would shorten floats, but programs take eight bytes, and one
+/// pattern of "not a number".
 fn encode(value: &Cbor, to: &mut Vec<u8>) {
     match value {
         Cbor::Float(number) => {

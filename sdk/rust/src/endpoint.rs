@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use smt_types::{Canonical, PaymentId, Seq, ShardAddress, SignedPayment};
 use std::time::Duration;
 
-/// Longest time that one submission waits at a node. A node that holds a payment back is then left for the next.
+/// Longest time that one submission waits at a node. A node that holds a payment back is then left
+/// for the next.
 const WAIT_MAX: Duration = Duration::from_secs(5);
 
 /// Answers requests. Nothing that it says about money is believed without a receipt or a proof.
@@ -15,8 +16,8 @@ pub trait Endpoint: Sync {
     /// Makes one attempt, and returns the reply's `result`.
     fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, Result<Value>>;
 
-    /// The last answer was of no use, so go on to another node if there is one. Returns whether it is worth asking again after an
-    /// answer that is wrong, or that claims to be permanent.
+    /// The last answer was of no use, so go on to another node if there is one. Returns whether it
+    /// is worth asking again after an answer that is wrong, or that claims to be permanent.
     fn fail_over(&self) -> bool;
 }
 
@@ -48,24 +49,36 @@ impl Query<'_> {
     pub(crate) fn request(self) -> (&'static str, Value) {
         let wait_ms = |timeout: Duration| timeout.min(WAIT_MAX).as_millis().max(1) as u64;
         match self {
-            Query::Account(address) => ("smt_getAccount", json!({ "address": address.to_string() })),
+            Query::Account(address) => {
+                ("smt_getAccount", json!({ "address": address.to_string() }))
+            }
             Query::Submit(signed, wait, timeout) => {
                 let (payment, timeout_ms) = (hex::encode(signed.to_bytes()), wait_ms(timeout));
-                ("smt_submitTransaction", json!({ "payment": payment, "wait": wait.word(), "timeout_ms": timeout_ms }))
+                (
+                    "smt_submitTransaction",
+                    json!({ "payment": payment, "wait": wait.word(), "timeout_ms": timeout_ms }),
+                )
             }
             Query::SubmitAll(all, wait, timeout) => {
-                let payments: Vec<_> = all.iter().map(|signed| hex::encode(signed.to_bytes())).collect();
+                let payments: Vec<_> =
+                    all.iter().map(|signed| hex::encode(signed.to_bytes())).collect();
                 let params = json!({ "payments": payments, "wait": wait.word(), "timeout_ms": wait_ms(timeout) });
                 ("smt_submitTransactions", params)
             }
             Query::Receipt(id) => ("smt_getReceipt", json!({ "id": id.0.to_hex() })),
             Query::Outcome(id, object, timeout) => {
                 let (id, object) = (id.0.to_hex(), object.to_string());
-                ("smt_getOutcome", json!({ "id": id, "object": object, "timeout_ms": wait_ms(timeout) }))
+                (
+                    "smt_getOutcome",
+                    json!({ "id": id, "object": object, "timeout_ms": wait_ms(timeout) }),
+                )
             }
             Query::PayerReceipts(address, before, limit) => {
                 let (address, before) = (address.to_string(), before.to_string());
-                ("smt_getPayerReceipts", json!({ "address": address, "before": before, "limit": limit }))
+                (
+                    "smt_getPayerReceipts",
+                    json!({ "address": address, "before": before, "limit": limit }),
+                )
             }
             Query::Proof(address) => ("smt_getProof", json!({ "address": address.to_string() })),
             Query::SeqProof(id) => ("smt_getSeqProof", json!({ "id": id.0.to_hex() })),
@@ -120,5 +133,9 @@ pub(crate) fn decode<T: Canonical>(text: &Value, name: &str, max: usize) -> Resu
 
 /// A list in a reply, of at most `max` items.
 pub(crate) fn list<'a>(reply: &'a Value, name: &str, max: usize) -> Result<&'a [Value]> {
-    reply[name].as_array().map(Vec::as_slice).filter(|items| items.len() <= max).ok_or_else(|| unreadable(name))
+    reply[name]
+        .as_array()
+        .map(Vec::as_slice)
+        .filter(|items| items.len() <= max)
+        .ok_or_else(|| unreadable(name))
 }

@@ -17,7 +17,8 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 #[derive(Clone, Debug, Default, PartialEq, Eq, thiserror::Error)]
 #[error("{message} ({kind})")]
 pub struct Error {
-    /// Act on this: the program's own word if [`refused`](Self::refused), otherwise one of the node or of this client.
+    /// Act on this: the program's own word if [`refused`](Self::refused), otherwise one of the node
+    /// or of this client.
     pub kind: String,
     /// For people.
     pub message: String,
@@ -37,7 +38,8 @@ impl Error {
         Error { kind: kind.into(), message: message.into(), ..Error::default() }
     }
 
-    /// Whether it is an error of the node or of this client with one of these kinds. A program's refusal with the same word does not count.
+    /// Whether it is an error of the node or of this client with one of these kinds. A program's
+    /// refusal with the same word does not count.
     pub fn is(&self, kinds: &[&str]) -> bool {
         !self.refused && kinds.contains(&self.kind.as_str())
     }
@@ -91,7 +93,11 @@ pub(crate) fn optional_field<T: FromStr>(reply: &Value, name: &str) -> Result<Op
 }
 
 /// Reads a list, which may be absent.
-pub(crate) fn list_field<T>(reply: &Value, name: &str, read: impl Fn(&Value) -> Result<T>) -> Result<Vec<T>> {
+pub(crate) fn list_field<T>(
+    reply: &Value,
+    name: &str,
+    read: impl Fn(&Value) -> Result<T>,
+) -> Result<Vec<T>> {
     let Some(list) = reply.get(name) else { return Ok(Vec::new()) };
     list.as_array().ok_or_else(|| unreadable(name))?.iter().map(read).collect()
 }
@@ -104,7 +110,8 @@ pub(crate) fn digest_field(reply: &Value, name: &str) -> Result<smt_types::Diges
     reply[name].as_str().and_then(smt_types::Digest::from_hex).ok_or_else(|| unreadable(name))
 }
 
-/// The endpoint has sent something that no honest node sends. The client tries again at the next endpoint.
+/// The endpoint has sent something that no honest node sends. The client tries again at the next
+/// endpoint.
 pub(crate) fn bad_reply(why: impl Into<String>) -> Error {
     Error::passing("bad_reply", why)
 }

@@ -46,29 +46,58 @@ impl Connection {
             let [balance, kept, member, guests] =
                 ["balance", "kept", "member_rate", "guests_rate"].map(|name| field(&reply, name));
             let sponsor = field(&reply, "sponsor")?;
-            Ok(Gas { sponsor, balance: balance?, kept: kept?, member_rate: member?, guests_rate: guests? })
+            Ok(Gas {
+                sponsor,
+                balance: balance?,
+                kept: kept?,
+                member_rate: member?,
+                guests_rate: guests?,
+            })
         };
         self.fetch("smt_getGas", &json!({ "address": address.to_string() }), read).await
     }
 }
 
 impl SharedObject {
-    /// Tries a call of [`change`](Self::change) as the client's signer, which logs in for it. This changes nothing and costs nothing.
-    pub async fn simulate<T: Data>(&self, method: u32, values: &[&dyn Data]) -> Result<Simulation<T>> {
+    /// Tries a call of [`change`](Self::change) as the client's signer, which logs in for it. This
+    /// changes nothing and costs nothing.
+    pub async fn simulate<T: Data>(
+        &self,
+        method: u32,
+        values: &[&dyn Data],
+    ) -> Result<Simulation<T>> {
         let prefix = self.address.prefix();
-        let Simulation { answer, fuel, gas, price } = self.simulate_cbor(method, &arguments(values, prefix)?).await?;
-        Ok(Simulation { answer: answer.and_then(|answer| decode(&answer, prefix)), fuel, gas, price })
+        let Simulation { answer, fuel, gas, price } =
+            self.simulate_cbor(method, &arguments(values, prefix)?).await?;
+        Ok(Simulation {
+            answer: answer.and_then(|answer| decode(&answer, prefix)),
+            fuel,
+            gas,
+            price,
+        })
     }
 
     /// Like [`simulate`](Self::simulate), with arguments and answer in CBOR.
-    pub async fn simulate_cbor(&self, method: u32, arguments: &[u8]) -> Result<Simulation<Vec<u8>>> {
+    pub async fn simulate_cbor(
+        &self,
+        method: u32,
+        arguments: &[u8],
+    ) -> Result<Simulation<Vec<u8>>> {
         let arguments = hex::encode(check_length(arguments)?);
         let params = &json!({ "object": self.address.to_string(), "method": method, "arguments": arguments });
-        let send = |link: Arc<Link>, login| async move { link.socket.call("smt_simulate", params, login).await };
+        let send = |link: Arc<Link>, login| async move {
+            link.socket.call("smt_simulate", params, login).await
+        };
         let attempt = || async {
             let reply = self.connection.logged_in(true, send).await?;
-            let (answer, price) = (read_answer(&reply)?, optional_field(&reply, "price")?.unwrap_or(0));
-            Ok(Simulation { answer, fuel: field(&reply, "fuel")?, gas: field(&reply, "gas")?, price })
+            let (answer, price) =
+                (read_answer(&reply)?, optional_field(&reply, "price")?.unwrap_or(0));
+            Ok(Simulation {
+                answer,
+                fuel: field(&reply, "fuel")?,
+                gas: field(&reply, "gas")?,
+                price,
+            })
         };
         self.connection.repeat(self.connection.deadline(PATIENCE), attempt).await
     }

@@ -65,17 +65,21 @@ pub struct HistoryEntry {
 }
 
 impl Connection {
-    /// Verifies a receipt of either kind against the connection's genesis, and returns what it proves. Fails with `bad_receipt`.
+    /// Verifies a receipt of either kind against the connection's genesis, and returns what it
+    /// proves. Fails with `bad_receipt`.
     ///
-    /// The receipt of a payment to an object does not prove that the object has accepted it. That takes the receipt of the reply.
+    /// The receipt of a payment to an object does not prove that the object has accepted it. That
+    /// takes the receipt of the reply.
     pub async fn verify_receipt(&self, receipt: &[u8]) -> Result<Payment> {
         self.while_open(self.network()).await?.verify_receipt(receipt)
     }
 
-    /// An account's history as the endpoint tells it, newest first. Pages are fetched as they are read. An error is the last item.
+    /// An account's history as the endpoint tells it, newest first. Pages are fetched as they are
+    /// read. An error is the last item.
     pub fn history(&self, address: Address) -> Watch<HistoryEntry> {
         let connection = self.clone();
-        // The state: `None` at the end, otherwise the cursor of the next page, if it is not the first.
+        // The state: `None` at the end, otherwise the cursor of the next page, if it is not the
+        // first.
         let pages = stream::try_unfold(Some(None), move |before: Option<Option<String>>| {
             let connection = connection.clone();
             async move {
@@ -87,15 +91,19 @@ impl Connection {
         Watch::new(pages.try_flatten())
     }
 
-    /// The payments to an account, oldest first and without end. Each comes with its receipt verified.
+    /// The payments to an account, oldest first and without end. Each comes with its receipt
+    /// verified.
     ///
-    /// It begins after the payment with the [`cursor`](Payment::cursor) `after`, or with the oldest that the endpoint has. Store a
-    /// payment's cursor once you have handled it, and ignore ids that you have seen: a payment can come twice. It has the payments of keys and of
-    /// objects, but neither returned money nor collected fees. An endpoint cannot invent a payment, but it can hide one.
+    /// It begins after the payment with the [`cursor`](Payment::cursor) `after`, or with the oldest
+    /// that the endpoint has. Store a payment's cursor once you have handled it, and ignore ids
+    /// that you have seen: a payment can come twice. It has the payments of keys and of objects,
+    /// but neither returned money nor collected fees. An endpoint cannot invent a payment, but it
+    /// can hide one.
     ///
     /// # Errors
-    /// A retryable error comes for each half minute in which no endpoint serves the stream, which then goes on where it was. Any other
-    /// error is the last item: `pruned` if the endpoints have deleted what comes next.
+    /// A retryable error comes for each half minute in which no endpoint serves the stream, which
+    /// then goes on where it was. Any other error is the last item: `pruned` if the endpoints have
+    /// deleted what comes next.
     pub fn incoming(&self, address: Address, after: Option<&str>) -> Watch<Payment> {
         let after = after.unwrap_or_default().to_owned();
         let inbox = Inbox { connection: self.clone(), address, after, page: Page::default() };
@@ -117,7 +125,11 @@ impl Connection {
             // Otherwise an endpoint could lead the reader in circles.
             let descends = before.iter().chain(page.cursors()).is_sorted_by(|a, b| a > b)
                 && before.iter().chain(&page.next).is_sorted_by(|a, b| a > b);
-            if descends { Ok(page) } else { Err(bad_reply("the history's entries are out of order")) }
+            if descends {
+                Ok(page)
+            } else {
+                Err(bad_reply("the history's entries are out of order"))
+            }
         };
         self.fetch("smt_getAccountHistory", &params, read).await
     }
@@ -131,8 +143,10 @@ struct Page {
 
 impl Page {
     fn read(reply: &Value) -> Result<Page> {
-        let entries =
-            list(reply, "entries", PAGE_ENTRIES_MAX)?.iter().map(HistoryEntry::read).collect::<Result<_>>()?;
+        let entries = list(reply, "entries", PAGE_ENTRIES_MAX)?
+            .iter()
+            .map(HistoryEntry::read)
+            .collect::<Result<_>>()?;
         Ok(Page { entries, next: reply.get("next").map(|_| cursor(reply, "next")).transpose()? })
     }
 
@@ -174,7 +188,9 @@ fn refusal(said: &Value) -> Result<Refusal> {
 }
 
 fn cursor(reply: &Value, name: &str) -> Result<String> {
-    let is_cursor = |text: &&str| text.len() <= CURSOR_BYTES_MAX && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let is_cursor = |text: &&str| {
+        text.len() <= CURSOR_BYTES_MAX && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+    };
     reply[name].as_str().filter(is_cursor).map(str::to_owned).ok_or_else(|| unreadable(name))
 }
 
@@ -232,7 +248,11 @@ impl Inbox {
             }
             return Ok(None);
         };
-        let payment = if entry.is_incoming_payment() { Some(self.verified(network, entry).await?) } else { None };
+        let payment = if entry.is_incoming_payment() {
+            Some(self.verified(network, entry).await?)
+        } else {
+            None
+        };
         self.after = entry.cursor.clone();
         self.page.entries.pop_front();
         Ok(payment)
@@ -242,7 +262,11 @@ impl Inbox {
         let params = json!({ "address": self.address.to_string(), "after": self.after });
         let page = Page::read(&self.connection.call("smt_getAccountHistory", &params).await?)?;
         let ascends = [&self.after].into_iter().chain(page.cursors()).is_sorted_by(|a, b| a < b);
-        if ascends && page.next.is_some() { Ok(page) } else { Err(bad_reply("the history's entries are out of order")) }
+        if ascends && page.next.is_some() {
+            Ok(page)
+        } else {
+            Err(bad_reply("the history's entries are out of order"))
+        }
     }
 
     async fn verified(&self, network: &Network, entry: &HistoryEntry) -> Result<Payment> {
@@ -251,7 +275,10 @@ impl Inbox {
             self.credited(network, &entry.id).await?
         } else {
             let (method, params) = Query::Receipt(id).request();
-            network.receipt_of(id, &hex_field(&self.connection.call(method, &params).await?, "receipt")?)?
+            network.receipt_of(
+                id,
+                &hex_field(&self.connection.call(method, &params).await?, "receipt")?,
+            )?
         };
         if payment.payee != self.address {
             return Err(bad_reply("the endpoint has listed a payment to another account"));
@@ -262,24 +289,34 @@ impl Inbox {
     /// An object's payment, as a history receipt of the payee's shard proves it.
     async fn credited(&self, network: &Network, id: &str) -> Result<Payment> {
         let params = json!({ "id": id, "address": self.address.to_string() });
-        let receipt = hex_field(&self.connection.call("smt_getHistoryReceipt", &params).await?, "receipt")?;
+        let receipt =
+            hex_field(&self.connection.call("smt_getHistoryReceipt", &params).await?, "receipt")?;
         let (header, credit) = network.credit(&receipt)?;
         let is_its = credit.id == id && credit.payer.raw().is_object() && !credit.is_reply();
         let has_arrived = is_its && header.shard.contains(&self.address.raw());
-        if has_arrived { Ok(credit) } else { Err(bad_reply("the endpoint has sent the receipt of another credit")) }
+        if has_arrived {
+            Ok(credit)
+        } else {
+            Err(bad_reply("the endpoint has sent the receipt of another credit"))
+        }
     }
 }
 
-/// The error that ends a stream. `unproven`: the entry whose receipt is missing, unless the history itself is.
+/// The error that ends a stream. `unproven`: the entry whose receipt is missing, unless the history
+/// itself is.
 fn gone(unproven: Option<HistoryEntry>) -> Error {
     let Some(HistoryEntry { id, cursor, .. }) = unproven else {
-        let text = "the endpoints have deleted entries after this cursor. Use a node with a longer history, or start again without a \
-                    cursor and ignore the ids that you have seen";
+        let text = "the endpoints have deleted entries after this cursor. Use a node with a \
+                    longer history, or start again without a cursor and ignore the ids that you \
+                    have seen";
         return Error::new("pruned", text);
     };
     let text = format!(
-        "the endpoints have deleted the receipt of payment {id}. Use a node with a longer history, or skip the payment by continuing \
-         after the cursor in the details"
+        "the endpoints have deleted the receipt of payment {id}. Use a node with a longer \
+         history, or skip the payment by continuing after the cursor in the details"
     );
-    Error { details: [("id".into(), id), ("cursor".into(), cursor)].into(), ..Error::new("pruned", text) }
+    Error {
+        details: [("id".into(), id), ("cursor".into(), cursor)].into(),
+        ..Error::new("pruned", text)
+    }
 }

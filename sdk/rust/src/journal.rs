@@ -1,4 +1,5 @@
-//! Stores every payment that a wallet signs before it is sent. Each account has one directory per network (see [`folder`]).
+//! Stores every payment that a wallet signs before it is sent. Each account has one directory per
+//! network (see [`folder`]).
 //!
 //! | file | content |
 //! | --- | --- |
@@ -14,12 +15,13 @@
 //! | `last` | the seq of a recent payment with an outcome: where the search for the next seq starts |
 //! | `packs/<random name>` | the contents of payments, receipts or keys that were written together; their own files only point here |
 //!
-//! The rule: **a seq is used once, and an idempotency key has one payment that is not dead.** Only `last` and `searched` are ever
-//! replaced. Creating any other file fails if the name exists, so two processes cannot both succeed even without the lock. With the lock, the
-//! second one waits and takes the next seq.
-//! A payment is sent only after its file and that of its key are durable.
+//! The rule: **a seq is used once, and an idempotency key has one payment that is not dead.** Only
+//! `last` and `searched` are ever replaced. Creating any other file fails if the name exists, so
+//! two processes cannot both succeed even without the lock. With the lock, the second one waits and
+//! takes the next seq. A payment is sent only after its file and that of its key are durable.
 //!
-//! Paying reads only the open payments and those from `last` on, so its cost does not grow with the journal.
+//! Paying reads only the open payments and those from `last` on, so its cost does not grow with the
+//! journal.
 
 pub mod folder;
 mod plan;
@@ -95,8 +97,8 @@ pub struct Note {
     pub is_open: bool,
     /// Whether an endpoint has said that a quorum has voted for it. No decision depends on that.
     pub is_certified: bool,
-    /// Whether a caller that did not wait for the outcome was told that the payment is on its way. Once this payment is paid, an equal
-    /// request is a second payment.
+    /// Whether a caller that did not wait for the outcome was told that the payment is on its way.
+    /// Once this payment is paid, an equal request is a second payment.
     pub is_accepted: bool,
 }
 
@@ -104,7 +106,10 @@ pub struct Note {
 #[derive(Debug, thiserror::Error)]
 pub enum JournalError {
     /// Another payment was signed at this seq.
-    #[error("seq {seq} is already used by payment {held}; refusing to sign payment {wanted} with the same seq")]
+    #[error(
+        "seq {seq} is already used by payment {held}; refusing to sign payment {wanted} with the \
+         same seq"
+    )]
     OtherPayment {
         /// The seq.
         seq: Seq,
@@ -158,7 +163,8 @@ pub struct Journal {
     store: Store,
     network: NetworkId,
     payer: Address,
-    /// Locks on the payments whose outcomes this call will receive. Released when the journal and its clones are dropped.
+    /// Locks on the payments whose outcomes this call will receive. Released when the journal and
+    /// its clones are dropped.
     claims: Arc<Mutex<Vec<Lock>>>,
 }
 
@@ -176,10 +182,16 @@ impl Journal {
     }
 
     pub(crate) fn within(store: &Store, network: NetworkId, payer: Address) -> Journal {
-        Journal { store: store.within(&hex::encode(payer.0)), network, payer, claims: Arc::default() }
+        Journal {
+            store: store.within(&hex::encode(payer.0)),
+            network,
+            payer,
+            claims: Arc::default(),
+        }
     }
 
-    /// Locks the account. Fails with [`JournalError::Busy`] if another call holds the lock until the deadline.
+    /// Locks the account. Fails with [`JournalError::Busy`] if another call holds the lock until
+    /// the deadline.
     pub async fn lock(&self, deadline: Instant) -> Result<LockedJournal> {
         if !self.has("lock")? {
             self.create("lock", b"")?;
@@ -251,7 +263,10 @@ impl Journal {
         let mut line = || lines.next().transpose().map_err(|error| self.damaged(&name, error));
         let signed = SignedPayment::from_bytes(&line()?.unwrap_or_default(), MAX_PAYMENT_BYTES);
         let signed = signed.map_err(|error| self.damaged(&name, error))?;
-        let key = line()?.map(String::from_utf8).transpose().map_err(|error| self.damaged(&name, error))?;
+        let key = line()?
+            .map(String::from_utf8)
+            .transpose()
+            .map_err(|error| self.damaged(&name, error))?;
         if !self.owns(&signed) || signed.payment.seq != seq {
             return Err(self.damaged(&name, "it belongs to another network, account or seq"));
         }
@@ -269,13 +284,15 @@ impl Journal {
     /// The payments with these idempotency keys, except for dead ones.
     pub(crate) fn by_keys(&self, keys: &[&str]) -> Result<Vec<Entry>> {
         // A payment is open until its key has a file. Read in this order, it cannot escape both.
-        let open = self.open_entries()?.into_iter().filter_map(|entry| Some((entry.key.clone()?, entry)));
+        let open =
+            self.open_entries()?.into_iter().filter_map(|entry| Some((entry.key.clone()?, entry)));
         let (mut open, mut found) = (open.collect::<BTreeMap<_, _>>(), Vec::new());
         for key in keys {
             match (self.key_file(key, None)?, open.remove(*key)) {
                 ((name, Some(seq)), _) => {
                     let entry = self.entry(seq)?.filter(|entry| entry.key.as_deref() == Some(key));
-                    let lacks_key = || self.damaged(&name, format!("seq {seq} has no payment with this key"));
+                    let lacks_key =
+                        || self.damaged(&name, format!("seq {seq} has no payment with this key"));
                     found.push(entry.ok_or_else(lacks_key)?);
                 }
                 (_, Some(open)) if self.state(open.seq())? != State::Dead => found.push(open),
@@ -303,7 +320,9 @@ impl Journal {
     /// What took `seq`, if its payment is dead.
     pub fn fate(&self, seq: Seq) -> Result<Option<Fate>> {
         let name = file(seq, "dead");
-        let fate = self.read(&name, SHORT_FILE_BYTES_MAX)?.map(|bytes| Fate::from_bytes(&bytes, SHORT_FILE_BYTES_MAX));
+        let fate = self
+            .read(&name, SHORT_FILE_BYTES_MAX)?
+            .map(|bytes| Fate::from_bytes(&bytes, SHORT_FILE_BYTES_MAX));
         fate.transpose().map_err(|error| self.damaged(&name, error))
     }
 
@@ -312,8 +331,8 @@ impl Journal {
         self.store.path(&file(seq, part))
     }
 
-    /// Records that a caller has received the outcome: from now on an equal request is a second payment. Without an outcome, records
-    /// that the caller knows that the payment is on its way.
+    /// Records that a caller has received the outcome: from now on an equal request is a second
+    /// payment. Without an outcome, records that the caller knows that the payment is on its way.
     pub fn reported(&self, seq: Seq) -> Result<()> {
         if self.state(seq)? == State::Signed {
             return self.create(&file(seq, "accepted"), b"").map(drop);
@@ -321,7 +340,8 @@ impl Journal {
         self.close(&[seq])
     }
 
-    /// Records that a caller has received the outcomes at these seqs. A payment without one stays open.
+    /// Records that a caller has received the outcomes at these seqs. A payment without one stays
+    /// open.
     pub(crate) fn close(&self, seqs: &[Seq]) -> Result<()> {
         let mut ended = BTreeMap::new();
         for &seq in seqs {
@@ -331,7 +351,8 @@ impl Journal {
         self.on("open", |store, _| store.remove(&ended.into_values().collect::<Vec<_>>()))
     }
 
-    /// Claims the open payment at `seq` while this journal or a clone of it exists. `false` if it is claimed already, or not open.
+    /// Claims the open payment at `seq` while this journal or a clone of it exists. `false` if it
+    /// is claimed already, or not open.
     pub fn claim(&self, seq: Seq) -> Result<bool> {
         let claim = self.on(&mark(seq), Store::try_lock)?;
         let is_free = claim.is_some();
@@ -344,18 +365,24 @@ impl Journal {
         Ok(self.on(&mark(seq), Store::try_lock)?.is_some())
     }
 
-    /// Completes the recording of payments, which a crash may have interrupted. After `Ok` they may be sent.
+    /// Completes the recording of payments, which a crash may have interrupted. After `Ok` they may
+    /// be sent.
     pub(crate) fn secure(&self, entries: &[Entry]) -> Result<()> {
         let Some(first) = entries.first() else { return Ok(()) };
         self.on(&file(first.seq(), "payment"), Store::sync)?;
         let mut files = Vec::new();
-        for (key, seq) in entries.iter().filter_map(|entry| Some((entry.key.as_ref()?, entry.seq()))) {
+        for (key, seq) in
+            entries.iter().filter_map(|entry| Some((entry.key.as_ref()?, entry.seq())))
+        {
             files.push((self.key_file(key, Some(seq))?.0, seq.to_string()));
         }
         let existed = self.create_all(&files)?;
         for (name, seq) in files.iter().filter(|(name, _)| existed.contains(name)) {
             if self.read(name, SHORT_FILE_BYTES_MAX)?.as_deref() != Some(seq.as_bytes()) {
-                return Err(self.damaged(name, "two payments have its key, so the file system's locks do not work"));
+                return Err(self.damaged(
+                    name,
+                    "two payments have its key, so the file system's locks do not work",
+                ));
             }
         }
         Ok(())
@@ -371,14 +398,21 @@ impl Journal {
         self.create(&file(seq, "imported"), b"").map(drop)
     }
 
-    /// Whether the payment at `seq` is paid, and this journal knows its idempotency key or that it has none.
+    /// Whether the payment at `seq` is paid, and this journal knows its idempotency key or that it
+    /// has none.
     pub(crate) fn is_own_and_paid(&self, seq: Seq) -> Result<bool> {
         Ok(self.state(seq)? == State::Paid && !self.has(&file(seq, "imported"))?)
     }
 
-    /// Stores receipts that are verified to be those of the payments at their seqs. A payment's receipts are equivalent; the first one stays.
+    /// Stores receipts that are verified to be those of the payments at their seqs. A payment's
+    /// receipts are equivalent; the first one stays.
     pub(crate) fn finish(&self, receipts: &[(Seq, Vec<u8>)]) -> Result<()> {
-        self.create_all(&receipts.iter().map(|(seq, receipt)| (file(*seq, "receipt"), receipt)).collect::<Vec<_>>())?;
+        self.create_all(
+            &receipts
+                .iter()
+                .map(|(seq, receipt)| (file(*seq, "receipt"), receipt))
+                .collect::<Vec<_>>(),
+        )?;
         receipts.iter().map(|(seq, _)| *seq).max().map_or(Ok(()), |seq| self.advance(seq))
     }
 
@@ -400,7 +434,9 @@ impl Journal {
     /// The account's journals on the networks that this one continues, the most recent first.
     pub(crate) fn ancestors(&self, genesis: &smt_types::Genesis) -> Vec<Journal> {
         let own = self.store.path("");
-        let Some(networks) = own.ancestors().nth(2).filter(|dir| dir.is_dir()) else { return Vec::new() };
+        let Some(networks) = own.ancestors().nth(2).filter(|dir| dir.is_dir()) else {
+            return Vec::new();
+        };
         let open = |old: &smt_types::genesis::Ancestor| {
             let beside = networks.join(format!("{}-{}", old.network, old.genesis_hash.to_hex()));
             let dir = if beside.exists() { beside } else { networks.join(old.network.to_string()) };
@@ -414,7 +450,8 @@ impl Journal {
         Journal::within(&Store::in_memory(), self.network, self.payer)
     }
 
-    /// The first file of an idempotency key that is absent, has the seq `own`, or has a payment that is not dead. Returns it with its seq.
+    /// The first file of an idempotency key that is absent, has the seq `own`, or has a payment
+    /// that is not dead. Returns it with its seq.
     fn key_file(&self, key: &str, own: Option<Seq>) -> Result<(String, Option<Seq>)> {
         let (mut name, mut dead) = (key_file(key), 0u64);
         loop {
@@ -426,7 +463,8 @@ impl Journal {
         }
     }
 
-    /// Raises `last`. If a slower process lowers it again, [`Journal::recent`] only has further to search.
+    /// Raises `last`. If a slower process lowers it again, [`Journal::recent`] only has further to
+    /// search.
     fn advance(&self, seq: Seq) -> Result<()> {
         if self.read_seq("last")? >= Some(seq) {
             return Ok(());
@@ -440,14 +478,19 @@ impl Journal {
 
     fn listed(&self, dir: &str, suffix: &str) -> Result<Vec<Seq>> {
         let names = self.on(dir, Store::list)?;
-        let mut seqs: Vec<_> =
-            names.iter().filter_map(|name| name.strip_suffix(suffix)?.parse().ok()).map(Seq).collect();
+        let mut seqs: Vec<_> = names
+            .iter()
+            .filter_map(|name| name.strip_suffix(suffix)?.parse().ok())
+            .map(Seq)
+            .collect();
         seqs.sort_unstable();
         Ok(seqs)
     }
 
     fn read_seq(&self, name: &str) -> Result<Option<Seq>> {
-        let seq = self.read(name, SHORT_FILE_BYTES_MAX)?.map(|bytes| String::from_utf8_lossy(&bytes).parse().map(Seq));
+        let seq = self
+            .read(name, SHORT_FILE_BYTES_MAX)?
+            .map(|bytes| String::from_utf8_lossy(&bytes).parse().map(Seq));
         seq.transpose().map_err(|error| self.damaged(name, error))
     }
 
@@ -469,7 +512,8 @@ impl Journal {
 
     /// Does something with a file, and names the file in the error.
     fn on<T>(&self, name: &str, act: impl FnOnce(&Store, &str) -> io::Result<T>) -> Result<T> {
-        act(&self.store, name).map_err(|source| JournalError::File { path: self.store.path(name), source })
+        act(&self.store, name)
+            .map_err(|source| JournalError::File { path: self.store.path(name), source })
     }
 
     fn damaged(&self, name: &str, reason: impl std::fmt::Display) -> JournalError {
@@ -482,17 +526,19 @@ impl LockedJournal {
         self.journal.clone()
     }
 
-    /// Assigns a seq to a payment, stores it, and claims it if it is new. After `Ok` it survives a power cut. Returns the entry on disk,
-    /// which may be older.
+    /// Assigns a seq to a payment, stores it, and claims it if it is new. After `Ok` it survives a
+    /// power cut. Returns the entry on disk, which may be older.
     ///
     /// Fails with [`JournalError::OtherPayment`] if the seq was ever assigned to another payment.
     pub fn record(&self, entry: Entry) -> Result<Entry> {
         Ok(self.record_all(slice::from_ref(&entry))?.pop().unwrap_or(entry))
     }
 
-    /// The same for payments in seq order, with the syncs of one. A crash may leave only the first ones.
+    /// The same for payments in seq order, with the syncs of one. A crash may leave only the first
+    /// ones.
     pub(crate) fn record_all(&self, entries: &[Entry]) -> Result<Vec<Entry>> {
-        let (journal, mut marks, mut files, mut first_new) = (&self.journal, Vec::new(), Vec::new(), None);
+        let (journal, mut marks, mut files, mut first_new) =
+            (&self.journal, Vec::new(), Vec::new(), None);
         for entry in entries {
             let (payment, name) = (&entry.signed.payment, file(entry.seq(), "payment"));
             if !journal.owns(&entry.signed) {
@@ -506,7 +552,8 @@ impl LockedJournal {
             let key = entry.key.as_ref().map(|key| hex::encode(key) + "\n").unwrap_or_default();
             files.push((name, format!("{}\n{key}", hex::encode(entry.signed.to_bytes()))));
         }
-        // Open and claimed first: no crash hides a payment, and no other call takes it for a leftover. The marks share one lock.
+        // Open and claimed first: no crash hides a payment, and no other call takes it for a
+        // leftover. The marks share one lock.
         journal.create_all(&marks)?;
         first_new.map(|seq| journal.claim(seq)).transpose()?;
         let existed = journal.create_all(&files)?;
@@ -515,11 +562,18 @@ impl LockedJournal {
                 return Ok(entry.clone());
             }
             let held = journal.entry(entry.seq())?;
-            let held = held.ok_or_else(|| journal.damaged(name, "it was deleted while being read"))?;
-            if held.signed.payment == entry.signed.payment && (entry.key.is_none() || held.key == entry.key) {
+            let held =
+                held.ok_or_else(|| journal.damaged(name, "it was deleted while being read"))?;
+            if held.signed.payment == entry.signed.payment
+                && (entry.key.is_none() || held.key == entry.key)
+            {
                 return Ok(held);
             }
-            Err(JournalError::OtherPayment { seq: entry.seq(), held: held.id(), wanted: entry.id() })
+            Err(JournalError::OtherPayment {
+                seq: entry.seq(),
+                held: held.id(),
+                wanted: entry.id(),
+            })
         };
         entries.iter().zip(&files).map(on_disk).collect()
     }

@@ -9,8 +9,8 @@ use std::sync::Arc;
 /// What the addresses of a network begin with.
 pub type Prefix = smt_types::address::Hrp;
 
-/// An ed25519 key in memory. Whoever has its secret can pay and call in its name. `Debug` shows only the public key, and the secret is
-/// wiped when the last clone is dropped.
+/// An ed25519 key in memory. Whoever has its secret can pay and call in its name. `Debug` shows
+/// only the public key, and the secret is wiped when the last clone is dropped.
 #[derive(Clone)]
 pub struct Key(pub(crate) Arc<SecretKey>);
 
@@ -52,7 +52,9 @@ impl From<SecretKey> for Key {
 
 impl fmt::Debug for Key {
     fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
-        to.debug_struct("Key").field("public_key", &hex::encode(self.public_key())).finish_non_exhaustive()
+        to.debug_struct("Key")
+            .field("public_key", &hex::encode(self.public_key()))
+            .finish_non_exhaustive()
     }
 }
 
@@ -82,8 +84,10 @@ impl Address {
     /// Its bytes, or `wrong_prefix` unless it belongs to a network with this prefix.
     pub fn within(&self, prefix: Prefix) -> Result<smt_types::Address> {
         if self.prefix != prefix {
-            let text =
-                format!("{self} belongs to another network: this one's addresses begin with {}1", prefix.as_str());
+            let text = format!(
+                "{self} belongs to another network: this one's addresses begin with {}1",
+                prefix.as_str()
+            );
             return Err(Error::new("wrong_prefix", text));
         }
         Ok(self.raw)
@@ -95,8 +99,10 @@ impl FromStr for Address {
 
     /// The error never repeats the text, which may be a secret that was pasted in the wrong place.
     fn from_str(text: &str) -> Result<Address> {
-        let why = "this is no address: is it mistyped? An address begins with smt1, smttest1 or smtdev1, and ends in a checksum";
-        let (prefix, raw) = smt_types::Address::parse(text).map_err(|_| Error::new("bad_address", why))?;
+        let why = "this is no address: is it mistyped? An address begins with smt1, smttest1 or \
+                   smtdev1, and ends in a checksum";
+        let (prefix, raw) =
+            smt_types::Address::parse(text).map_err(|_| Error::new("bad_address", why))?;
         Ok(Address { prefix, raw })
     }
 }

@@ -1,4 +1,5 @@
-//! What a connection remembers about objects: the newest ordinal that it has seen, and each key's lane.
+//! What a connection remembers about objects: the newest ordinal that it has seen, and each key's
+//! lane.
 
 use crate::{Address, lock};
 use smt_types::Payer;
@@ -41,7 +42,8 @@ struct Seen {
 /// A process, a key and who pays. A forked process must not go on with its parent's lane.
 type Caller = (u32, [u8; 32], Payer);
 
-/// The lane of a caller's last call, if that has run. A call holds the lock until it has its outcome, and calls get it in order.
+/// The lane of a caller's last call, if that has run. A call holds the lock until it has its
+/// outcome, and calls get it in order.
 pub(crate) type LastLane = tokio::sync::Mutex<Option<Lane>>;
 
 impl Shared {
@@ -56,8 +58,9 @@ impl Shared {
         seen.newest = seen.newest.max(ordinal);
     }
 
-    /// Call this before a confirmed read, and pass the result to [`confirmed`](Self::confirmed). Such a read includes every true ordinal
-    /// that was seen before it, so its own replaces them, and a false one is gone.
+    /// Call this before a confirmed read, and pass the result to [`confirmed`](Self::confirmed).
+    /// Such a read includes every true ordinal that was seen before it, so its own replaces them,
+    /// and a false one is gone.
     pub(crate) fn doubt(&self) -> u64 {
         let mut seen = lock(&self.seen);
         if seen.doubted == 0 {
@@ -79,7 +82,8 @@ impl Shared {
     }
 }
 
-/// Calls that run in the order of their seqs. Its number is random, so no other client with the same key uses it.
+/// Calls that run in the order of their seqs. Its number is random, so no other client with the
+/// same key uses it.
 #[derive(Clone, Copy)]
 pub(crate) struct Lane {
     pub(crate) number: u64,
@@ -91,8 +95,9 @@ pub(crate) struct Lane {
 }
 
 impl Lane {
-    /// Whether it may take another call. A shard forgets a lane whose calls have all expired, and a shard whose time is ahead runs at half
-    /// speed, so `ahead_us` goes out of date however busy the lane is.
+    /// Whether it may take another call. A shard forgets a lane whose calls have all expired, and a
+    /// shard whose time is ahead runs at half speed, so `ahead_us` goes out of date however busy
+    /// the lane is.
     pub(crate) fn is_recent(&self) -> bool {
         now_us().abs_diff(self.opened_at_us) <= CALL_US / 2
     }
@@ -109,7 +114,11 @@ mod tests {
 
     #[test]
     fn a_lane_ends_a_minute_after_the_shards_time_was_measured_or_when_this_clock_is_set_back() {
-        let is_recent = |opened_at_us| Lane { number: 1, next: 1_000, ahead_us: 0, opened_at_us }.is_recent();
-        assert_eq!([now_us(), now_us() - CALL_US, now_us() + CALL_US].map(is_recent), [true, false, false]);
+        let is_recent =
+            |opened_at_us| Lane { number: 1, next: 1_000, ahead_us: 0, opened_at_us }.is_recent();
+        assert_eq!(
+            [now_us(), now_us() - CALL_US, now_us() + CALL_US].map(is_recent),
+            [true, false, false]
+        );
     }
 }

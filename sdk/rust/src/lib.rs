@@ -1,8 +1,11 @@
-//! Payments and shared objects of smt-node, for tokio. [`blocking`] has the same client for code without `async`.
+//! Payments and shared objects of smt-node, for tokio. [`blocking`] has the same client for code
+//! without `async`.
 //!
-//! - A [`Connection`] reaches a network through any of several endpoints, and names that network by its genesis hash.
+//! - A [`Connection`] reaches a network through any of several endpoints, and names that network by
+//!   its genesis hash.
 //! - A [`Wallet`] makes payments that happen at most once.
-//! - A [`SharedObject`] calls, reads and watches an object. `smt-node object client --language rust` writes a typed client on top of it.
+//! - A [`SharedObject`] calls, reads and watches an object.
+//!   `smt-node object client --language rust` writes a typed client on top of it.
 //! - A [`Key`] or your own [`Signer`] signs for both.
 //!
 //! ```no_run
@@ -16,7 +19,8 @@
 //! # }
 //! ```
 //!
-//! Every function that waits gives up after a [timeout](Connection::with_timeout). To cancel one, drop its future.
+//! Every function that waits gives up after a [timeout](Connection::with_timeout). To cancel one,
+//! drop its future.
 
 pub mod blocking;
 mod call;
@@ -65,7 +69,8 @@ pub use smt_types::{Currency, Digest};
 pub use wallet::{OpenPayment, Payout, Stage, Wallet};
 pub use watch::Watch;
 
-/// What the locks of this crate guard is valid at every step, so a panic of another thread does not matter.
+/// What the locks of this crate guard is valid at every step, so a panic of another thread does not
+/// matter.
 fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }

@@ -1,7 +1,8 @@
 //! Tells an endpoint who is reading.
 //!
-//! A key logs in when the endpoint first asks for it, and the login then goes with that key's calls on the same socket. It has its own
-//! signature domain and names the host that was dialled, so an endpoint can use it neither as anything else nor anywhere else.
+//! A key logs in when the endpoint first asks for it, and the login then goes with that key's calls
+//! on the same socket. It has its own signature domain and names the host that was dialled, so an
+//! endpoint can use it neither as anything else nor anywhere else.
 
 use crate::connection::Link;
 use crate::endpoint::decode;
@@ -14,7 +15,8 @@ use smt_types::login::{CHALLENGE_BYTES, Challenge, Login, SignedLogin};
 use std::sync::Arc;
 
 impl Connection {
-    /// Sends a request with the login that the endpoint needs, if this connection has a key. `is_needed`: do not wait to be asked.
+    /// Sends a request with the login that the endpoint needs, if this connection has a key.
+    /// `is_needed`: do not wait to be asked.
     pub(crate) async fn logged_in<T, F>(
         &self,
         is_needed: bool,
@@ -59,7 +61,8 @@ impl Connection {
             return Err(bad_reply("the endpoint's challenge is for another network"));
         }
         let login = Login::new(challenge, signer.public()?, &link.host);
-        let login = login.ok_or_else(|| Error::new("invalid_value", "the endpoint's host name is too long"))?;
+        let login = login
+            .ok_or_else(|| Error::new("invalid_value", "the endpoint's host name is too long"))?;
         let signature = signer.sign(login.id()).await?;
         Ok(hex::encode(SignedLogin { login, signature }.to_bytes()))
     }

@@ -1,7 +1,8 @@
 //! A network whose genesis is verified, and the receipts and proofs that lead back to it.
 //!
-//! The keys of a closed committee may have leaked. So every verified hand-over is stored, in `hand-overs/SHARD-N` beside the journals, and
-//! of that committee's headers only the closing one is accepted from then on.
+//! The keys of a closed committee may have leaked. So every verified hand-over is stored, in
+//! `hand-overs/SHARD-N` beside the journals, and of that committee's headers only the closing one
+//! is accepted from then on.
 
 use crate::endpoint::{Endpoint, Query, decode, list};
 use crate::error::{bad_reply, field, hex_field, unreadable};
@@ -14,15 +15,16 @@ use smt_types::genesis::{GenesisError, MAX_GENESIS_BYTES};
 use smt_types::header::{HeaderError, HeaderSignature};
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::proof::{
-    AccountProof, AccountProofError, Fate, HistoryReceipt, HistoryReceiptError, MAX_ACCOUNT_PROOF_BYTES,
-    MAX_HISTORY_RECEIPT_BYTES, MAX_OBJECT_PROOF_BYTES, MAX_SEQ_PROOF_BYTES, ObjectProof, Record, SeqProof,
-    SlotProofError,
+    AccountProof, AccountProofError, Fate, HistoryReceipt, HistoryReceiptError,
+    MAX_ACCOUNT_PROOF_BYTES, MAX_HISTORY_RECEIPT_BYTES, MAX_OBJECT_PROOF_BYTES,
+    MAX_SEQ_PROOF_BYTES, ObjectProof, Record, SeqProof, SlotProofError,
 };
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES, ReceiptError};
 use smt_types::seat::{MAX_HAND_OVER_BYTES, MAX_HAND_OVERS};
 use smt_types::{
-    Address, Canonical, Committee, DecodeError, Digest, Epoch, Genesis, HandOver, NetworkKind, PaymentId, RealChecker,
-    Receipt, ReplicaIndex, Seq, ShardAddress, Slot, SnapshotHeader, Succession,
+    Address, Canonical, Committee, DecodeError, Digest, Epoch, Genesis, HandOver, NetworkKind,
+    PaymentId, RealChecker, Receipt, ReplicaIndex, Seq, ShardAddress, Slot, SnapshotHeader,
+    Succession,
 };
 use std::collections::BTreeMap;
 use std::fmt;
@@ -34,7 +36,8 @@ use std::sync::{Arc, Mutex};
 pub struct Network {
     hash: Digest,
     genesis: Arc<Genesis>,
-    /// The committees of genesis that were needed so far. Checking their keys takes about 1 ms per replica.
+    /// The committees of genesis that were needed so far. Checking their keys takes about 1 ms per
+    /// replica.
     committees: Arc<Mutex<BTreeMap<ShardAddress, Arc<Committee>>>>,
     /// Has the hand-overs.
     store: Store,
@@ -82,7 +85,8 @@ impl From<Error> for ProofError {
     }
 }
 
-/// An account's next seq in a state signed by its committee. The current one may be higher, never lower.
+/// An account's next seq in a state signed by its committee. The current one may be higher, never
+/// lower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NextSeq {
     /// The seq.
@@ -94,13 +98,16 @@ pub struct NextSeq {
 }
 
 impl Network {
-    /// Verifies the file in a reply of `smt_getGenesis` against the hash `wanted`, or else against the hash that the reply claims.
+    /// Verifies the file in a reply of `smt_getGenesis` against the hash `wanted`, or else against
+    /// the hash that the reply claims.
     ///
-    /// Fails with `wrong_network` for another hash, and with `no_genesis` if the reply lacks the file.
+    /// Fails with `wrong_network` for another hash, and with `no_genesis` if the reply lacks the
+    /// file.
     pub fn from_reply(reply: &Value, wanted: Option<Digest>) -> Result<Network> {
         check_hash(decode(&reply["hash"], "hash", 32)?, wanted)?;
         if reply["file"].is_null() {
-            let text = "the endpoint does not send the genesis file: pass the file to the connection";
+            let text =
+                "the endpoint does not send the genesis file: pass the file to the connection";
             return Err(Error::new("no_genesis", text));
         }
         Network::from_file(&hex_field(reply, "file")?, reply, wanted)
@@ -108,18 +115,28 @@ impl Network {
 
     /// The same for a genesis file from elsewhere. The reply supplies the other inputs of the hash.
     pub fn from_file(file: &[u8], reply: &Value, wanted: Option<Digest>) -> Result<Network> {
-        let genesis = Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(|_| unreadable("file"))?;
-        let supply = genesis.check_shape().and_then(|()| genesis.supply()).map_err(|_| unreadable("file"))?;
+        let genesis =
+            Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(|_| unreadable("file"))?;
+        let supply = genesis
+            .check_shape()
+            .and_then(|()| genesis.supply())
+            .map_err(|_| unreadable("file"))?;
         let key = &reply["verifying_key_hash"];
         let key = if key.is_null() { Field::ZERO } else { decode(key, "verifying_key_hash", 32)? };
-        let hash = Digest(*genesis.hash(&decode(&reply["root"], "root", 32)?, supply, &key).as_bytes());
+        let hash =
+            Digest(*genesis.hash(&decode(&reply["root"], "root", 32)?, supply, &key).as_bytes());
         check_hash(hash, Some(wanted.map_or_else(|| decode(&reply["hash"], "hash", 32), Ok)?))?;
         Ok(Network::trusted(genesis, hash))
     }
 
     /// A genesis whose hash the caller has verified.
     pub fn trusted(genesis: Genesis, hash: Digest) -> Network {
-        Network { hash, genesis: Arc::new(genesis), committees: Arc::default(), store: Store::in_memory() }
+        Network {
+            hash,
+            genesis: Arc::new(genesis),
+            committees: Arc::default(),
+            store: Store::in_memory(),
+        }
     }
 
     /// The same network, with its hand-overs stored in this directory instead of in memory.
@@ -151,15 +168,18 @@ impl Network {
         self.genesis.limits.fee().0
     }
 
-    /// The name and decimals of its money, if the genesis has them. Amounts in this library are always base units.
+    /// The name and decimals of its money, if the genesis has them. Amounts in this library are
+    /// always base units.
     pub fn currency(&self) -> Option<smt_types::Currency> {
         self.genesis.currency
     }
 
-    /// Whether it is safe to sign for it without knowing its hash. The number counts as well as the purpose: a development genesis with
-    /// the number of a network of value would make its users sign payments that are valid there.
+    /// Whether it is safe to sign for it without knowing its hash. The number counts as well as the
+    /// purpose: a development genesis with the number of a network of value would make its users
+    /// sign payments that are valid there.
     pub fn is_development(&self) -> bool {
-        self.genesis.is_development() && NetworkKind::of_number(self.genesis.network) == NetworkKind::Development
+        self.genesis.is_development()
+            && NetworkKind::of_number(self.genesis.network) == NetworkKind::Development
     }
 
     /// Its genesis.
@@ -167,12 +187,17 @@ impl Network {
         &self.genesis
     }
 
-    /// Verifies a payment's receipt, or the history receipt of a credit, offline. Returns what it proves, or fails with `bad_receipt`.
+    /// Verifies a payment's receipt, or the history receipt of a credit, offline. Returns what it
+    /// proves, or fails with `bad_receipt`.
     pub fn verify_receipt(&self, receipt: &[u8]) -> Result<Payment> {
         let bad = |why: String| Error::new("bad_receipt", why);
-        let record = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES).map(|receipt| receipt.record);
+        let record = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)
+            .map(|receipt| receipt.record);
         if HistoryReceipt::is_one(receipt) && !matches!(record, Ok(Record::Payment(_))) {
-            return self.credit(receipt).map(|(_, credit)| credit).map_err(|error| bad(error.message));
+            return self
+                .credit(receipt)
+                .map(|(_, credit)| credit)
+                .map_err(|error| bad(error.message));
         }
         let (_, shown) = self.verify(receipt).map_err(|error| bad(error.to_string()))?;
         Ok(Payment::new(self.prefix(), shown.payment(), shown.epoch(), receipt.to_vec()))
@@ -188,25 +213,37 @@ impl Network {
         Ok((receipt, record))
     }
 
-    /// Verifies what an endpoint has sent as the history receipt of a credit. Returns the credit with the signed header.
+    /// Verifies what an endpoint has sent as the history receipt of a credit. Returns the credit
+    /// with the signed header.
     pub(crate) fn credit(&self, bytes: &[u8]) -> Result<(SnapshotHeader, Payment)> {
-        let (receipt, record) = self.verify_record(bytes).map_err(|error| bad_reply(error.to_string()))?;
+        let (receipt, record) =
+            self.verify_record(bytes).map_err(|error| bad_reply(error.to_string()))?;
         let Record::Credit(credit) = record else {
             return Err(bad_reply("the receipt proves no credit"));
         };
-        let credit = Payment::of_credit(self.prefix(), &credit, receipt.proof.slot.epoch, bytes.to_vec());
+        let credit =
+            Payment::of_credit(self.prefix(), &credit, receipt.proof.slot.epoch, bytes.to_vec());
         Ok((receipt.header, credit))
     }
 
     /// Verifies what an endpoint has sent as the receipt of an object's reply to payment `id`.
-    pub(crate) fn reply_to(&self, id: PaymentId, object: crate::Address, receipt: &[u8]) -> Result<Payment> {
+    pub(crate) fn reply_to(
+        &self,
+        id: PaymentId,
+        object: crate::Address,
+        receipt: &[u8],
+    ) -> Result<Payment> {
         let (header, reply) = self.credit(receipt)?;
         let is_its = reply.id == id.reply().0.to_hex() && reply.payer == object && reply.is_reply();
         if !is_its || !header.shard.contains(&object.raw()) {
-            return Err(bad_reply("the endpoint has sent another receipt than that of the object's reply"));
+            return Err(bad_reply(
+                "the endpoint has sent another receipt than that of the object's reply",
+            ));
         }
-        // A forged refusal would make the user pay again, so the keys of a closed committee do not count.
-        let open = self.succession(header.shard).and_then(|succession| check_open(&succession, &header));
+        // A forged refusal would make the user pay again, so the keys of a closed committee do not
+        // count.
+        let open =
+            self.succession(header.shard).and_then(|succession| check_open(&succession, &header));
         open.map(|()| reply).map_err(|error| bad_reply(error.to_string()))
     }
 
@@ -215,16 +252,24 @@ impl Network {
         let (_, shown) = self.verify(receipt).map_err(|error| bad_reply(error.to_string()))?;
         let payment = Payment::new(self.prefix(), shown.payment(), shown.epoch(), receipt.to_vec());
         let is_its = payment.id == id.0.to_hex();
-        if is_its { Ok(payment) } else { Err(bad_reply("the endpoint has sent the receipt of another payment")) }
+        if is_its {
+            Ok(payment)
+        } else {
+            Err(bad_reply("the endpoint has sent the receipt of another payment"))
+        }
     }
 
-    /// Verifies a receipt, and returns the records of `smt-types`. Takes q + 1 signature checks, and a header's signatures for each hand-over.
+    /// Verifies a receipt, and returns the records of `smt-types`. Takes q + 1 signature checks,
+    /// and a header's signatures for each hand-over.
     ///
     /// An archived payment has a history receipt instead, so the first record is `None` for it.
     pub fn verify(&self, receipt: &[u8]) -> Result<(Option<Receipt>, FinalPayment), ProofError> {
         if HistoryReceipt::is_one(receipt) {
             let receipt = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)?;
-            return Ok((None, receipt.verify_payment(&*self.committee(receipt.header.shard)?, &RealChecker)?));
+            return Ok((
+                None,
+                receipt.verify_payment(&*self.committee(receipt.header.shard)?, &RealChecker)?,
+            ));
         }
         let receipt = Receipt::from_bytes(receipt, MAX_RECEIPT_BYTES)?;
         let shown = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?;
@@ -244,16 +289,27 @@ impl Network {
         let header = self.certified(endpoint, address, reply).await?;
         let proof: AccountProof = decode(&reply["proof"], "proof", MAX_ACCOUNT_PROOF_BYTES)?;
         let account = proof.verify(&header, address).map_err(Box::new)?.account();
-        Ok(NextSeq { seq: account.unwrap_or_default().next_seq, epoch: header.epoch, time_us: header.dense.time_us })
+        Ok(NextSeq {
+            seq: account.unwrap_or_default().next_seq,
+            epoch: header.epoch,
+            time_us: header.dense.time_us,
+        })
     }
 
     /// What took a slot, from a reply of `smt_getSeqProof`.
-    pub async fn fate(&self, endpoint: &dyn Endpoint, slot: &Slot, reply: &Value) -> Result<Fate, ProofError> {
+    pub async fn fate(
+        &self,
+        endpoint: &dyn Endpoint,
+        slot: &Slot,
+        reply: &Value,
+    ) -> Result<Fate, ProofError> {
         let header = self.certified(endpoint, &slot.payer, reply).await?;
-        Ok(decode::<SeqProof>(&reply["proof"], "proof", MAX_SEQ_PROOF_BYTES)?.verify(&header, slot)?)
+        Ok(decode::<SeqProof>(&reply["proof"], "proof", MAX_SEQ_PROOF_BYTES)?
+            .verify(&header, slot)?)
     }
 
-    /// The value at `key` of an object's state in a reply of `smt_getObjectProof`, with the header of that state.
+    /// The value at `key` of an object's state in a reply of `smt_getObjectProof`, with the header
+    /// of that state.
     pub async fn object_value(
         &self,
         endpoint: &dyn Endpoint,
@@ -266,8 +322,8 @@ impl Network {
         Ok((proof.verify(&header, object, key).map_err(Box::new)?.map(<[u8]>::to_vec), header))
     }
 
-    /// The header in a reply, if a quorum of the committee of `address` has signed it. If it names an unknown committee, `endpoint` is
-    /// asked for hand-overs.
+    /// The header in a reply, if a quorum of the committee of `address` has signed it. If it names
+    /// an unknown committee, `endpoint` is asked for hand-overs.
     async fn certified(
         &self,
         endpoint: &dyn Endpoint,
@@ -285,7 +341,10 @@ impl Network {
             self.learn(&mut succession, &shown.collect::<Result<Vec<_>>>()?);
         }
         check_open(&succession, &header)?;
-        let signatures = list(reply, "signatures", MAX_REPLICAS)?.iter().map(signature).collect::<Result<Vec<_>>>()?;
+        let signatures = list(reply, "signatures", MAX_REPLICAS)?
+            .iter()
+            .map(signature)
+            .collect::<Result<Vec<_>>>()?;
         header.check_quorum(&signatures, succession.at(header.epoch), &RealChecker)?;
         Ok(header)
     }
@@ -296,7 +355,8 @@ impl Network {
             return Ok(known.clone());
         }
         let mut all = ShardAddress::all(self.genesis.level).zip(self.genesis.committees.iter());
-        let (_, keys) = all.find(|(candidate, _)| *candidate == shard).ok_or(ProofError::Shard(shard))?;
+        let (_, keys) =
+            all.find(|(candidate, _)| *candidate == shard).ok_or(ProofError::Shard(shard))?;
         let committee = Committee::new(self.genesis.network, shard, keys.to_vec());
         let committee = Arc::new(committee.map_err(|error| GenesisError::Committee(shard, error))?);
         lock(&self.committees).insert(shard, committee.clone());
@@ -306,7 +366,8 @@ impl Network {
     /// The known committees of a shard.
     fn succession(&self, shard: ShardAddress) -> Result<Succession, ProofError> {
         let read = |number| {
-            let bytes = self.store.read(&hand_over_file(shard, number), MAX_HAND_OVER_BYTES).ok()??;
+            let bytes =
+                self.store.read(&hand_over_file(shard, number), MAX_HAND_OVER_BYTES).ok()??;
             HandOver::from_bytes(&bytes, MAX_HAND_OVER_BYTES).ok()
         };
         Ok(Succession::restore(self.committee(shard)?, (0..MAX_HAND_OVERS).map_while(read)))
@@ -318,29 +379,40 @@ impl Network {
             if succession.push(hand_over, &RealChecker).is_err() {
                 return;
             }
-            // A valid receipt stays valid on a full disk, and the next one brings its hand-overs again.
-            drop(self.store.replace(&hand_over_file(hand_over.header.shard, number), &hand_over.to_bytes()));
+            // A valid receipt stays valid on a full disk, and the next one brings its hand-overs
+            // again.
+            drop(
+                self.store.replace(
+                    &hand_over_file(hand_over.header.shard, number),
+                    &hand_over.to_bytes(),
+                ),
+            );
         }
     }
 }
 
 impl fmt::Debug for Network {
     fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
-        to.debug_struct("Network").field("number", &self.number()).field("hash", &self.hash).finish_non_exhaustive()
+        to.debug_struct("Network")
+            .field("number", &self.number())
+            .field("hash", &self.hash)
+            .finish_non_exhaustive()
     }
 }
 
 /// Refuses a header of a committee that has closed, unless it is the closing one.
 fn check_open(succession: &Succession, header: &SnapshotHeader) -> Result<(), ProofError> {
-    let closing = succession.hand_over_after(header.epoch).filter(|closing| closing.header != *header);
+    let closing =
+        succession.hand_over_after(header.epoch).filter(|closing| closing.header != *header);
     closing.map_or(Ok(()), |closing| Err(ProofError::Closed(closing.header.epoch)))
 }
 
 fn check_hash(found: Digest, wanted: Option<Digest>) -> Result<()> {
     match wanted.filter(|wanted| *wanted != found) {
-        Some(wanted) => {
-            Err(Error::new("wrong_network", format!("the endpoint has genesis {found} instead of {wanted}")))
-        }
+        Some(wanted) => Err(Error::new(
+            "wrong_network",
+            format!("the endpoint has genesis {found} instead of {wanted}"),
+        )),
         None => Ok(()),
     }
 }

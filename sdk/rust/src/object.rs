@@ -8,7 +8,9 @@ use crate::lane::Shared;
 use crate::operation::read_answer;
 use crate::signer::Checked;
 use crate::watch::{Topic, follow};
-use crate::{Address, Connection, Data, Error, Event, Operation, Outcome, Result, Signer, Wallet, Watch};
+use crate::{
+    Address, Connection, Data, Error, Event, Operation, Outcome, Result, Signer, Wallet, Watch,
+};
 use futures::{StreamExt as _, future, stream};
 use serde_json::{Value, json};
 use smt_types::payment::{MAX_SENT_BYTES, call_memo};
@@ -18,10 +20,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::time::Duration;
 
-/// After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that they lack may be false.
+/// After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that
+/// they lack may be false.
 const BEHIND_MAX: u32 = 2;
 
-/// A call of a method that may change an object. Nothing is signed until you await it. It borrows nothing, so you can spawn it.
+/// A call of a method that may change an object. Nothing is signed until you await it. It borrows
+/// nothing, so you can spawn it.
 pub type Call<T> = Pin<Box<dyn Future<Output = Result<T>> + Send>>;
 
 /// The money that goes with a call of a payable method.
@@ -60,10 +64,16 @@ pub struct SharedObject {
 }
 
 impl SharedObject {
-    /// Without a signer it can only read. With one, it logs in when a getter or a closed network asks who is reading.
-    pub fn new(connection: &Connection, address: Address, signer: Option<&dyn Signer>) -> SharedObject {
+    /// Without a signer it can only read. With one, it logs in when a getter or a closed network
+    /// asks who is reading.
+    pub fn new(
+        connection: &Connection,
+        address: Address,
+        signer: Option<&dyn Signer>,
+    ) -> SharedObject {
         let shared = connection.objects().shared(address);
-        let connection = signer.map_or_else(|| connection.clone(), |signer| connection.with_login(signer));
+        let connection =
+            signer.map_or_else(|| connection.clone(), |signer| connection.with_login(signer));
         SharedObject { connection, address, signer: signer.map(Checked::new), shared }
     }
 
@@ -95,37 +105,56 @@ impl SharedObject {
         Answer { of: self.clone(), getters, returns: PhantomData }
     }
 
-    /// Calls a method that may change the object. It is signed once, so it takes effect at most once, even if you drop the future.
+    /// Calls a method that may change the object. It is signed once, so it takes effect at most
+    /// once, even if you drop the future.
     ///
-    /// Calls of one key to one object run one after the other, in the order in which they are first polled.
+    /// Calls of one key to one object run one after the other, in the order in which they are first
+    /// polled.
     ///
     /// # Errors
-    /// The program's refusal; `no_gas` or `rate_used_up` if nobody pays for it; `operation_expired` if it could not run within two
-    /// minutes; `outcome_unknown` if it is signed and no node has told its outcome. `timeout`, `unreachable`, `closed`, `wrong_network` and
-    /// `no_genesis` mean that nothing was sent.
+    /// The program's refusal; `no_gas` or `rate_used_up` if nobody pays for it; `operation_expired`
+    /// if it could not run within two minutes; `outcome_unknown` if it is signed and no node has
+    /// told its outcome. `timeout`, `unreachable`, `closed`, `wrong_network` and `no_genesis` mean
+    /// that nothing was sent.
     pub fn change<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Call<T> {
         let (object, prefix) = (self.clone(), self.address.prefix());
         let arguments = data::arguments(arguments, prefix);
         Box::pin(async move { decode(&object.operate(method, &arguments?).await?.answer, prefix) })
     }
 
-    /// Calls a payable method with the signer's money, and returns the verified answer. The payment is stored in the connection's
-    /// [journal](crate::Builder::journal), or else in that of `smt-node wallet`.
+    /// Calls a payable method with the signer's money, and returns the verified answer. The payment
+    /// is stored in the connection's [journal](crate::Builder::journal), or else in that of
+    /// `smt-node wallet`.
     ///
     /// # Errors
-    /// Those of [`Wallet::pay`]. After a refusal the amount is on its way back. After `outcome_unknown`, repeat the call.
-    pub fn change_paying<T: Data>(&self, method: u32, arguments: &[&dyn Data], pay: Pay) -> Call<T> {
+    /// Those of [`Wallet::pay`]. After a refusal the amount is on its way back. After
+    /// `outcome_unknown`, repeat the call.
+    pub fn change_paying<T: Data>(
+        &self,
+        method: u32,
+        arguments: &[&dyn Data],
+        pay: Pay,
+    ) -> Call<T> {
         if pay == Pay::new(0) {
             return self.change(method, arguments);
         }
         let (object, prefix) = (self.clone(), self.address.prefix());
         let arguments = data::arguments(arguments, prefix);
         Box::pin(async move {
-            let text = || format!("the arguments of a call with money have at most {MAX_SENT_BYTES} bytes");
-            let memo = call_memo(method, &arguments?).ok_or_else(|| Error::new("invalid_value", text()))?;
-            let wallet = Wallet::new(&object.connection, object.signer()?.unchecked(), object.connection.journal());
+            let text = || {
+                format!("the arguments of a call with money have at most {MAX_SENT_BYTES} bytes")
+            };
+            let memo = call_memo(method, &arguments?)
+                .ok_or_else(|| Error::new("invalid_value", text()))?;
+            let wallet = Wallet::new(
+                &object.connection,
+                object.signer()?.unchecked(),
+                object.connection.journal(),
+            );
             let wallet = wallet.with_idempotency_period(pay.idempotency_period);
-            let paid = wallet.send(pay.idempotency_key.as_deref(), object.address, pay.amount, &memo, None).await?;
+            let paid = wallet
+                .send(pay.idempotency_key.as_deref(), object.address, pay.amount, &memo, None)
+                .await?;
             decode(&paid.answer.unwrap_or_default(), prefix)
         })
     }
@@ -151,7 +180,8 @@ impl SharedObject {
 
     /// One attempt at a read. `arguments` are in hex.
     async fn read_once(&self, method: u32, arguments: &str, confirmed: bool) -> Result<Vec<u8>> {
-        let mut params = json!({ "object": self.address.to_string(), "method": method, "arguments": arguments });
+        let mut params =
+            json!({ "object": self.address.to_string(), "method": method, "arguments": arguments });
         let doubted = confirmed.then(|| self.shared.doubt());
         match doubted {
             Some(_) => params["read"] = json!("confirmed"),
@@ -159,7 +189,12 @@ impl SharedObject {
         }
         let read = |reply| Ok((field(&reply, "ordinal")?, hex_field(&reply, "answer")?));
         let reply = self.connection.call("smt_readObject", &params).await.and_then(read);
-        match (reply.as_ref().map_or_else(|error| error.number("ordinal"), |(ordinal, _)| Some(*ordinal)), doubted) {
+        match (
+            reply
+                .as_ref()
+                .map_or_else(|error| error.number("ordinal"), |(ordinal, _)| Some(*ordinal)),
+            doubted,
+        ) {
             (Some(ordinal), Some(doubted)) => self.shared.confirmed(doubted, ordinal),
             (Some(ordinal), None) => self.shared.saw(ordinal),
             (None, _) => {}
@@ -167,30 +202,39 @@ impl SharedObject {
         reply.map(|(_, answer)| answer)
     }
 
-    /// The reply of `smt_getObjectProof` for one entry of the state: its value or absence under a signed header. It is not verified here.
+    /// The reply of `smt_getObjectProof` for one entry of the state: its value or absence under a
+    /// signed header. It is not verified here.
     pub async fn proof_of(&self, key: impl AsRef<[u8]>) -> Result<Value> {
         let params = json!({ "object": self.address.to_string(), "key": hex::encode(key) });
-        self.connection.fetch("smt_getObjectProof", &params, |reply| hex_field(&reply, "proof").map(|_| reply)).await
+        self.connection
+            .fetch("smt_getObjectProof", &params, |reply| hex_field(&reply, "proof").map(|_| reply))
+            .await
     }
 
-    /// The operations on this object in order and without omissions, from an ordinal or from now on.
+    /// The operations on this object in order and without omissions, from an ordinal or from now
+    /// on.
     ///
-    /// An error is the last item, unless it is retryable: then no endpoint has had a recent state for half a minute.
+    /// An error is the last item, unless it is retryable: then no endpoint has had a recent state
+    /// for half a minute.
     pub async fn operations(&self, from: Option<u64>) -> Result<Watch<Operation>> {
         let next = match from {
             Some(from) => from,
             None => {
-                let end = json!({ "object": self.address.to_string(), "from": u64::MAX.to_string() });
-                self.connection.fetch("smt_getOperations", &end, |reply| field(&reply, "next")).await?
+                let end =
+                    json!({ "object": self.address.to_string(), "from": u64::MAX.to_string() });
+                self.connection
+                    .fetch("smt_getOperations", &end, |reply| field(&reply, "next"))
+                    .await?
             }
         };
         Ok(follow(self.connection.clone(), Operations { of: self.clone(), next }))
     }
 
-    /// The events with this name that the object emits in its [operations](Self::operations). To resume, pass the ordinal after the last one
-    /// whose events you have all handled.
+    /// The events with this name that the object emits in its [operations](Self::operations). To
+    /// resume, pass the ordinal after the last one whose events you have all handled.
     ///
-    /// An event of another type gives the error `unexpected_answer` with its `ordinal` in the details, and the stream goes on.
+    /// An event of another type gives the error `unexpected_answer` with its `ordinal` in the
+    /// details, and the stream goes on.
     pub async fn events<T: Data>(&self, name: &str, from: Option<u64>) -> Result<Watch<Event<T>>> {
         let (object, name) = (self.address, name.to_owned());
         let of_operation = move |operation: Result<Operation>| match operation {
@@ -201,13 +245,19 @@ impl SharedObject {
     }
 }
 
-fn typed_events<T: Data>(operation: &Operation, object: Address, name: &str) -> Vec<Result<Event<T>>> {
+fn typed_events<T: Data>(
+    operation: &Operation,
+    object: Address,
+    name: &str,
+) -> Vec<Result<Event<T>>> {
     let &Operation { ordinal, caller, .. } = operation;
     // An object that this one calls could emit an event of the same name.
     let own = operation.events.iter().filter(|event| event.object == object && event.name == name);
     own.map(|event| match decode(&event.bytes, object.prefix()) {
         Ok(value) => Ok(Event { value, ordinal, caller }),
-        Err(error) => Err(Error { details: [("ordinal".into(), ordinal.to_string())].into(), ..error }),
+        Err(error) => {
+            Err(Error { details: [("ordinal".into(), ordinal.to_string())].into(), ..error })
+        }
     })
     .collect()
 }
@@ -237,12 +287,14 @@ impl<T: Data> Answer<T> {
         self.read(false).await
     }
 
-    /// The answer after everything that was answered to anybody before. Costs as much as an operation.
+    /// The answer after everything that was answered to anybody before. Costs as much as an
+    /// operation.
     pub async fn confirmed(self) -> Result<T> {
         self.read(true).await
     }
 
-    /// Both answers as a pair, which always belongs to one state of the object. If either getter fails, the pair does.
+    /// Both answers as a pair, which always belongs to one state of the object. If either getter
+    /// fails, the pair does.
     ///
     /// They must have the same object and the same signer, or reading gives `invalid_value`.
     pub fn and<U: Data>(self, other: Answer<U>) -> Answer<(T, U)> {
@@ -261,14 +313,16 @@ impl<T: Data> Answer<T> {
         Answer { of: self.of, getters, returns: PhantomData }
     }
 
-    /// The answer now and whenever it changes. It goes on after an error of the program and after a retryable one, and ends after others.
+    /// The answer now and whenever it changes. It goes on after an error of the program and after a
+    /// retryable one, and ends after others.
     pub fn watch(self) -> Watch<T> {
         let (of, getters) = match self.getters {
             Ok(getters) => (self.of, getters),
             Err(error) => return Watch::new(stream::iter([Err(error)])),
         };
         let (prefix, mut last) = (of.address.prefix(), None);
-        let answers = follow(of.connection.clone(), Answers { of, getters, needs_login: false }).map(Result::flatten);
+        let answers = follow(of.connection.clone(), Answers { of, getters, needs_login: false })
+            .map(Result::flatten);
         // Each new subscription begins with the current answer, which may be known already.
         let changes = answers.filter(move |answer| {
             let now = answer.clone().map_err(|error| error.to_string());
@@ -278,7 +332,8 @@ impl<T: Data> Answer<T> {
     }
 
     async fn read(self, confirmed: bool) -> Result<T> {
-        let (getters, connection) = (self.getters.as_ref().map_err(Error::clone)?, self.of.connection.clone());
+        let (getters, connection) =
+            (self.getters.as_ref().map_err(Error::clone)?, self.of.connection.clone());
         let deadline = connection.deadline(PATIENCE);
         if getters.len() == 1 || confirmed {
             let answer = self.of.read(getters[0].method, &getters[0].arguments, confirmed).await?;
@@ -288,7 +343,11 @@ impl<T: Data> Answer<T> {
         }
         // A watch begins with a state that is not older than any that the connection has seen.
         let mut watch = self.watch();
-        connection.within(deadline, async { watch.next().await.expect("a watch ends only after an error") }).await
+        connection
+            .within(deadline, async {
+                watch.next().await.expect("a watch ends only after an error")
+            })
+            .await
     }
 }
 
@@ -301,8 +360,7 @@ impl Topic for Operations {
     type Item = Operation;
 
     fn start(&self) -> (Vec<Value>, u64) {
-        let params =
-            json!({ "topic": "object", "address": self.of.address.to_string(), "from": self.next.to_string() });
+        let params = json!({ "topic": "object", "address": self.of.address.to_string(), "from": self.next.to_string() });
         (vec![params], self.next)
     }
 
@@ -339,7 +397,8 @@ impl Topic for Answers {
         let mut answers = Vec::new();
         for (index, getter) in self.getters.iter().enumerate() {
             let part = if self.getters.len() > 1 { &event["parts"][index] } else { event };
-            answers.push(read_answer(part)?.map(|answer| [vec![PAIR; getter.pairs], answer].concat()));
+            answers
+                .push(read_answer(part)?.map(|answer| [vec![PAIR; getter.pairs], answer].concat()));
         }
         self.of.shared.saw(ordinal);
         match answers.into_iter().collect::<Result<Vec<_>>>().map(|answers| answers.concat()) {
@@ -357,6 +416,10 @@ impl Topic for Answers {
 
     async fn doubt(&mut self) {
         // If this fails, the watch stays behind and comes here again.
-        drop(self.of.read_once(self.getters[0].method, &hex::encode(&self.getters[0].arguments), true).await);
+        drop(
+            self.of
+                .read_once(self.getters[0].method, &hex::encode(&self.getters[0].arguments), true)
+                .await,
+        );
     }
 }

@@ -50,8 +50,8 @@ pub enum Origin {
     Message,
     /// The reply to one of the object's own messages.
     Reply,
-    /// An operation of another object has called this one, or has created it. The record has this object's events, but neither arguments
-    /// nor an answer.
+    /// An operation of another object has called this one, or has created it. The record has this
+    /// object's events, but neither arguments nor an answer.
     Call,
     /// The object has scheduled it.
     Schedule,
@@ -106,7 +106,8 @@ impl Operation {
         Ok(Operation {
             id: digest_field(record, "id")?.to_hex(),
             ordinal: field(record, "ordinal")?,
-            origin: serde::Deserialize::deserialize(&record["origin"]).map_err(|_| unreadable("origin"))?,
+            origin: serde::Deserialize::deserialize(&record["origin"])
+                .map_err(|_| unreadable("origin"))?,
             caller: field(record, "caller")?,
             seq: field(record, "seq")?,
             method: field(record, "method")?,
@@ -114,7 +115,9 @@ impl Operation {
             time: field::<u64>(record, "time_us")? / 1_000,
             answer: read_answer(record)?,
             events: list_field(record, "events", read_event)?,
-            log: list_field(record, "log", |line| line.as_str().map(str::to_owned).ok_or_else(|| unreadable("log")))?,
+            log: list_field(record, "log", |line| {
+                line.as_str().map(str::to_owned).ok_or_else(|| unreadable("log"))
+            })?,
             amount: optional_field(record, "amount")?.unwrap_or(0),
             sent: list_field(record, "sent", read_sent)?,
             gas: optional_field(record, "gas")?.unwrap_or(0),
@@ -122,7 +125,8 @@ impl Operation {
     }
 }
 
-/// The answer in a record or an event. The inner error is the method's, the outer one the endpoint's.
+/// The answer in a record or an event. The inner error is the method's, the outer one the
+/// endpoint's.
 pub(crate) fn read_answer(record: &Value) -> Result<Result<Vec<u8>>> {
     match check(record) {
         Ok(()) => hex_field(record, "answer").map(Ok),

@@ -23,14 +23,22 @@ pub struct Page<T> {
     pub next: Option<Bytes>,
 }
 
-/// All rows of a getter, read `size` at a time. Each page is read when it is needed, so together they are no snapshot. An error is the
-/// last item.
-pub fn rows<T: Data>(size: u32, mut query: impl FnMut(PageRange) -> Answer<Page<T>> + Send + 'static) -> Watch<T> {
+/// All rows of a getter, read `size` at a time. Each page is read when it is needed, so together
+/// they are no snapshot. An error is the last item.
+pub fn rows<T: Data>(
+    size: u32,
+    mut query: impl FnMut(PageRange) -> Answer<Page<T>> + Send + 'static,
+) -> Watch<T> {
     if size == 0 {
-        return Watch::new(stream::iter([Err(Error::new("invalid_value", "the size of a page is at least 1"))]));
+        return Watch::new(stream::iter([Err(Error::new(
+            "invalid_value",
+            "the size of a page is at least 1",
+        ))]));
     }
     let pages = stream::try_unfold(Some(None), move |after: Option<Option<Bytes>>| {
-        let asked = after.map(|after| (query(PageRange { after: after.clone(), until: None, limit: size }), after));
+        let asked = after.map(|after| {
+            (query(PageRange { after: after.clone(), until: None, limit: size }), after)
+        });
         async move {
             let Some((answer, after)) = asked else { return Ok(None) };
             let Page { items, next } = answer.get().await?;

@@ -4,8 +4,8 @@ use crate::{Address, Error, Prefix};
 use smt_types::credit::{Content, Credit};
 use smt_types::{Epoch, SignedPayment};
 
-/// A final payment of a key or an object, or an object's reply to one. Its fields come from receipts that were verified against the
-/// genesis, except for the last three.
+/// A final payment of a key or an object, or an object's reply to one. Its fields come from
+/// receipts that were verified against the genesis, except for the last three.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Payment {
@@ -25,7 +25,8 @@ pub struct Payment {
     pub epoch: u64,
     /// Proves all of the above, also to `smt-node receipt verify`.
     pub receipt: Vec<u8>,
-    /// The object's answer in CBOR, if this is a payment that an object is known to have accepted, or the reply to one.
+    /// The object's answer in CBOR, if this is a payment that an object is known to have accepted,
+    /// or the reply to one.
     pub answer: Option<Vec<u8>>,
     /// Why the object returns the amount, if this is a reply that refuses a payment.
     pub refusal: Option<Refusal>,
@@ -33,7 +34,8 @@ pub struct Payment {
     pub reply_receipt: Option<Vec<u8>>,
     /// The key under which this wallet has signed it.
     pub idempotency_key: Option<String>,
-    /// Whether an earlier call has signed it, perhaps on another device, so that this one has paid nothing more.
+    /// Whether an earlier call has signed it, perhaps on another device, so that this one has paid
+    /// nothing more.
     pub replayed: bool,
     /// For an incoming payment: where to continue after it.
     pub cursor: Option<String>,
@@ -55,7 +57,12 @@ impl From<Refusal> for Error {
 }
 
 impl Payment {
-    pub(crate) fn new(prefix: Prefix, signed: &SignedPayment, epoch: Epoch, receipt: Vec<u8>) -> Payment {
+    pub(crate) fn new(
+        prefix: Prefix,
+        signed: &SignedPayment,
+        epoch: Epoch,
+        receipt: Vec<u8>,
+    ) -> Payment {
         let payment = &signed.payment;
         Payment {
             id: payment.id().0.to_hex(),
@@ -75,18 +82,30 @@ impl Payment {
         }
     }
 
-    pub(crate) fn of_credit(prefix: Prefix, credit: &Credit, epoch: Epoch, receipt: Vec<u8>) -> Payment {
+    pub(crate) fn of_credit(
+        prefix: Prefix,
+        credit: &Credit,
+        epoch: Epoch,
+        receipt: Vec<u8>,
+    ) -> Payment {
         Payment {
             id: credit.payment.0.to_hex(),
             payer: Address::new(prefix, credit.payer),
             payee: Address::new(prefix, credit.payee),
             amount: credit.amount.0,
-            memo: if let Content::Memo(memo) = &credit.content { memo.to_vec() } else { Vec::new() },
+            memo: if let Content::Memo(memo) = &credit.content {
+                memo.to_vec()
+            } else {
+                Vec::new()
+            },
             seq: credit.seq.0,
             epoch: epoch.0,
             receipt,
             answer: credit.outcome().and_then(Result::ok).map(<[u8]>::to_vec),
-            refusal: credit.outcome().and_then(Result::err).map(|(kind, text)| Refusal { kind, text }),
+            refusal: credit
+                .outcome()
+                .and_then(Result::err)
+                .map(|(kind, text)| Refusal { kind, text }),
             reply_receipt: None,
             idempotency_key: None,
             replayed: false,

@@ -1,7 +1,8 @@
 //! Keeps a user present in an object.
 //!
-//! A session belongs to one socket. Before it joins, its signed `leave` is deposited there as a will, which the node submits when the socket
-//! closes. A task renews lease and will, and begins a new session on the next socket.
+//! A session belongs to one socket. Before it joins, its signed `leave` is deposited there as a
+//! will, which the node submits when the socket closes. A task renews lease and will, and begins a
+//! new session on the next socket.
 
 use crate::connection::{Link, PATIENCE};
 use crate::data::arguments;
@@ -29,7 +30,8 @@ pub struct Presence<T> {
     value: PhantomData<T>,
 }
 
-/// A user's presence. It lasts, across lost connections, until you leave, drop it, or close the connection.
+/// A user's presence. It lasts, across lost connections, until you leave, drop it, or close the
+/// connection.
 #[must_use = "dropping it leaves"]
 pub struct PresenceSession<T> {
     member: Arc<tokio::sync::Mutex<Member<T>>>,
@@ -60,7 +62,8 @@ impl<T: Data> Presence<T> {
 
     /// Makes the client's key present with this value. It fails as [`SharedObject::change`] does.
     pub async fn join(&self, value: T) -> Result<PresenceSession<T>> {
-        let member = Member { object: self.object.clone(), value: None, will: None, abandoned: None };
+        let member =
+            Member { object: self.object.clone(), value: None, will: None, abandoned: None };
         let (member, error) = (Arc::new(tokio::sync::Mutex::new(member)), Arc::default());
         let (alive, dropped) = oneshot::channel();
         let mut joining = member.clone().lock_owned().await;
@@ -96,7 +99,8 @@ async fn maintain<T: Data>(
     let renew = async {
         loop {
             let link = member.lock().await.will.as_ref().and_then(|will| will.link.upgrade());
-            let (ended, has_failed) = (link.map(|link| link.socket.ended()), lock(&error).is_some());
+            let (ended, has_failed) =
+                (link.map(|link| link.socket.ended()), lock(&error).is_some());
             if let Some(ended) = ended.filter(|_| !has_failed) {
                 drop(time::timeout(RENEWAL, ended).await);
             }
@@ -142,7 +146,8 @@ impl<T: Data> Member<T> {
 
     /// Makes sure that the present socket has a recent will.
     async fn deposit(&self) -> Result<Will> {
-        let (SharedObject { connection, address, .. }, signer) = (&self.object, self.object.signer()?);
+        let (SharedObject { connection, address, .. }, signer) =
+            (&self.object, self.object.signer()?);
         let open = connection.link().await?;
         let link = Arc::downgrade(&open);
         let session = match self.will.as_ref().filter(|will| will.link.ptr_eq(&link)) {
@@ -152,7 +157,8 @@ impl<T: Data> Member<T> {
         };
         let (signed_at, arguments) = (Instant::now(), arguments(&[&session], address.prefix())?);
         let (signed, _) = connection.sign_call(signer, None, *address, LEAVE, &arguments).await?;
-        let params = json!({ "name": session.to_string(), "operation": hex::encode(signed.to_bytes()) });
+        let params =
+            json!({ "name": session.to_string(), "operation": hex::encode(signed.to_bytes()) });
         open.socket.call("smt_setWill", &params, None).await?;
         Ok(Will { session, link, signed_at })
     }
@@ -175,8 +181,14 @@ impl<T: Data> Member<T> {
 
     /// A will that stays only ends a session that is over already.
     async fn withdraw(&mut self) {
-        if let Some((link, session)) = self.will.take().and_then(|will| Some((will.link.upgrade()?, will.session))) {
-            drop(link.socket.call("smt_setWill", &json!({ "name": session.to_string() }), None).await);
+        if let Some((link, session)) =
+            self.will.take().and_then(|will| Some((will.link.upgrade()?, will.session)))
+        {
+            drop(
+                link.socket
+                    .call("smt_setWill", &json!({ "name": session.to_string() }), None)
+                    .await,
+            );
         }
     }
 }

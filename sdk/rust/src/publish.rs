@@ -5,12 +5,14 @@ use crate::error::{field, hex_field, unreadable};
 use crate::signer::Checked;
 use crate::{Address, Bytes, Connection, Data, Digest, Error, Result, Signer};
 use serde_json::json;
-use smt_types::registry::{MAX_MODULE_BYTES, PART_BYTES, RegistryMethod, program_hash, registry_of};
+use smt_types::registry::{
+    MAX_MODULE_BYTES, PART_BYTES, RegistryMethod, program_hash, registry_of,
+};
 use tokio::time::Instant;
 
 impl Connection {
-    /// The address of the registry in the endpoint's shard, or in the one that [`near`](Self::near) has chosen. It is checked, so that no
-    /// endpoint can get calls of another object signed.
+    /// The address of the registry in the endpoint's shard, or in the one that [`near`](Self::near)
+    /// has chosen. It is checked, so that no endpoint can get calls of another object signed.
     pub async fn registry(&self) -> Result<Address> {
         let start = Instant::now();
         let network = self.network().await?;
@@ -28,26 +30,36 @@ impl Connection {
         self.since(start).fetch("smt_nodeInfo", &json!({}), read).await
     }
 
-    /// Publishes a WebAssembly module at the [registry](Self::registry), unless it is there already, and returns the hash that names the program. Takes
-    /// one call for each 64,000 bytes, and one more. You can repeat it after any error.
+    /// Publishes a WebAssembly module at the [registry](Self::registry), unless it is there
+    /// already, and returns the hash that names the program. Takes one call for each 64,000 bytes,
+    /// and one more. You can repeat it after any error.
     ///
     /// # Errors
-    /// `bad_module`; `no_gas` or `state_full` if the signer has to buy [gas](crate::Wallet::buy_gas) or
-    /// [storage](crate::Wallet::buy_storage) first; those of [`change`](crate::SharedObject::change).
+    /// `bad_module`; `no_gas` or `state_full` if the signer has to buy
+    /// [gas](crate::Wallet::buy_gas) or [storage](crate::Wallet::buy_storage) first; those of
+    /// [`change`](crate::SharedObject::change).
     pub async fn publish(&self, module: &[u8], signer: &dyn Signer) -> Result<Digest> {
         self.publish_at(None, module, signer).await
     }
 
-    /// Like [`publish`](Self::publish), in the shard of `registry` if one is given. The next endpoint may belong to another shard, so a
-    /// caller that has bought storage in one shard names its registry, from [`registry`](Self::registry).
-    pub async fn publish_at(&self, registry: Option<Address>, module: &[u8], signer: &dyn Signer) -> Result<Digest> {
+    /// Like [`publish`](Self::publish), in the shard of `registry` if one is given. The next
+    /// endpoint may belong to another shard, so a caller that has bought storage in one shard names
+    /// its registry, from [`registry`](Self::registry).
+    pub async fn publish_at(
+        &self,
+        registry: Option<Address>,
+        module: &[u8],
+        signer: &dyn Signer,
+    ) -> Result<Digest> {
         if !module.starts_with(b"\0asm") || module.len() > MAX_MODULE_BYTES {
             let text = format!(
-                "a program is a WebAssembly module of at most {MAX_MODULE_BYTES} bytes: use `smt-node object build`"
+                "a program is a WebAssembly module of at most {MAX_MODULE_BYTES} bytes: use \
+                 `smt-node object build`"
             );
             return Err(Error::new("bad_module", text));
         }
-        let (registry, program) = (Registry::of(self, registry, signer).await?, program_hash(module));
+        let (registry, program) =
+            (Registry::of(self, registry, signer).await?, program_hash(module));
         if registry.has(program).await? {
             return Ok(program);
         }
@@ -60,19 +72,27 @@ impl Connection {
         Ok(program)
     }
 
-    /// Creates an object of a program that is published at the [registry](Self::registry). The signer owns it. Its address is the endpoint's word.
+    /// Creates an object of a program that is published at the [registry](Self::registry). The
+    /// signer owns it. Its address is the endpoint's word.
     ///
     /// # Errors
-    /// `unknown_program`; `no_gas` or `too_few_units` if the signer has to buy gas or storage first; those of
-    /// [`change`](crate::SharedObject::change).
+    /// `unknown_program`; `no_gas` or `too_few_units` if the signer has to buy gas or storage
+    /// first; those of [`change`](crate::SharedObject::change).
     pub async fn create(&self, program: Digest, signer: &dyn Signer) -> Result<Address> {
         self.create_with(program, signer, &[]).await
     }
 
-    /// Like [`create`](Self::create), with the arguments of the program's `init`. If that refuses, no object is made.
-    pub async fn create_with(&self, program: Digest, signer: &dyn Signer, init: &[&dyn Data]) -> Result<Address> {
+    /// Like [`create`](Self::create), with the arguments of the program's `init`. If that refuses,
+    /// no object is made.
+    pub async fn create_with(
+        &self,
+        program: Digest,
+        signer: &dyn Signer,
+        init: &[&dyn Data],
+    ) -> Result<Address> {
         let registry = Registry::of(self, None, signer).await?;
-        let (name, encoded) = (Bytes(program.0.to_vec()), Bytes(arguments(init, registry.address.prefix())?));
+        let (name, encoded) =
+            (Bytes(program.0.to_vec()), Bytes(arguments(init, registry.address.prefix())?));
         let values: &[&dyn Data] = match &self.near {
             Some(near) => &[&name, &encoded, near],
             None => &[&name, &encoded],
@@ -84,8 +104,14 @@ impl Connection {
     /// Makes `owner` the owner of an object that the signer owns. Only the new owner can undo that.
     ///
     /// # Errors
-    /// `not_owner`; `other_family` if the new owner is an object of another family; those of [`change`](crate::SharedObject::change).
-    pub async fn hand_over(&self, object: Address, owner: Address, signer: &dyn Signer) -> Result<()> {
+    /// `not_owner`; `other_family` if the new owner is an object of another family; those of
+    /// [`change`](crate::SharedObject::change).
+    pub async fn hand_over(
+        &self,
+        object: Address,
+        owner: Address,
+        signer: &dyn Signer,
+    ) -> Result<()> {
         let connection = self.near(object);
         let registry = Registry::of(&connection, None, signer).await?;
         registry.call(RegistryMethod::HandOver, &[&object, &owner]).await.map(drop)
@@ -94,7 +120,11 @@ impl Connection {
     /// Moves gas from the signer's balance in the shard of an object to that object.
     pub async fn give_gas(&self, object: Address, gas: u64, signer: &dyn Signer) -> Result<()> {
         let connection = self.near(object);
-        Registry::of(&connection, None, signer).await?.call(RegistryMethod::GiveGas, &[&object, &gas]).await.map(drop)
+        Registry::of(&connection, None, signer)
+            .await?
+            .call(RegistryMethod::GiveGas, &[&object, &gas])
+            .await
+            .map(drop)
     }
 }
 
@@ -107,7 +137,11 @@ struct Registry<'a> {
 }
 
 impl<'a> Registry<'a> {
-    async fn of(connection: &'a Connection, address: Option<Address>, signer: &dyn Signer) -> Result<Registry<'a>> {
+    async fn of(
+        connection: &'a Connection,
+        address: Option<Address>,
+        signer: &dyn Signer,
+    ) -> Result<Registry<'a>> {
         let start = Instant::now();
         let address = match address {
             Some(address) => address,
@@ -126,7 +160,8 @@ impl<'a> Registry<'a> {
     }
 
     async fn call(&self, method: RegistryMethod, values: &[&dyn Data]) -> Result<Vec<u8>> {
-        let (connection, arguments) = (self.connection.since(self.start), arguments(values, self.address.prefix())?);
+        let (connection, arguments) =
+            (self.connection.since(self.start), arguments(values, self.address.prefix())?);
         Ok(connection.operate(&self.signer, self.address, method as u32, &arguments).await?.answer)
     }
 }

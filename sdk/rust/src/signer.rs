@@ -1,4 +1,5 @@
-//! What signs payments and calls: a [`Key`] in memory, or a device or service that keeps the secret to itself.
+//! What signs payments and calls: a [`Key`] in memory, or a device or service that keeps the secret
+//! to itself.
 
 use crate::{Address, Error, Key, Prefix, Result};
 use smt_types::{Checker as _, Digest, PublicKey, RealChecker, Signature};
@@ -10,7 +11,8 @@ pub type Signing<'a> = Pin<Box<dyn Future<Output = Result<[u8; 64]>> + Send + 'a
 
 /// Signs with one ed25519 key. The client verifies each signature before it stores or sends it.
 ///
-/// Clients keep a clone of their signer. If yours is not `Clone`, implement this for a type that holds it in an [`Arc`].
+/// Clients keep a clone of their signer. If yours is not `Clone`, implement this for a type that
+/// holds it in an [`Arc`].
 ///
 /// ```
 /// use smt_client::{Key, Signer, Signing};
@@ -39,7 +41,8 @@ pub trait Signer: CloneSigner + Send + Sync + 'static {
     fn sign(&self, id: [u8; 32]) -> Signing<'_>;
 }
 
-/// Lets a client keep a signer that it was given by reference. Every [`Signer`] that is `Clone` has it.
+/// Lets a client keep a signer that it was given by reference. Every [`Signer`] that is `Clone` has
+/// it.
 pub trait CloneSigner {
     /// A clone.
     fn clone_signer(&self) -> Arc<dyn Signer>;
@@ -78,8 +81,12 @@ impl Checked {
     }
 
     pub(crate) fn public(&self) -> Result<PublicKey> {
-        PublicKey::from_bytes(self.public)
-            .map_err(|_| Error::new("weak_key", "the signer's public key has small order, so anyone could sign for it"))
+        PublicKey::from_bytes(self.public).map_err(|_| {
+            Error::new(
+                "weak_key",
+                "the signer's public key has small order, so anyone could sign for it",
+            )
+        })
     }
 
     pub(crate) fn address(&self, prefix: Prefix) -> Result<Address> {

@@ -1,8 +1,9 @@
 //! One WebSocket to one endpoint, which carries any number of calls and subscriptions.
 //!
-//! A task reads and writes the socket. It passes each reply to the call with the same id, and each event to the inbox of its
-//! subscription. It never waits for a caller, so a slow reader of one subscription delays nothing else. If the endpoint sends something
-//! malformed or falls silent, the task ends, and every call and subscription fails with a retryable error.
+//! A task reads and writes the socket. It passes each reply to the call with the same id, and each
+//! event to the inbox of its subscription. It never waits for a caller, so a slow reader of one
+//! subscription delays nothing else. If the endpoint sends something malformed or falls silent, the
+//! task ends, and every call and subscription fails with a retryable error.
 
 use crate::error::{bad_reply, check, field, unreadable};
 use crate::{Error, Result, lock};
@@ -32,7 +33,8 @@ const GRACE: Duration = Duration::from_secs(5);
 const SILENCE: Duration = Duration::from_secs(30);
 /// How often these times are checked.
 const TICK: Duration = Duration::from_millis(500);
-/// A node works on 256 calls of a socket at a time. More would wait unread, and seem to be unanswered.
+/// A node works on 256 calls of a socket at a time. More would wait unread, and seem to be
+/// unanswered.
 const CALLS_MAX: usize = 200;
 /// A node's replies have at most 8 MiB by default.
 const MESSAGE_BYTES_MAX: usize = 16 << 20;
@@ -57,7 +59,8 @@ pub(crate) struct Socket {
     process: u32,
 }
 
-/// The events of one topic, or the answers of several getters of one object. Dropping it unsubscribes.
+/// The events of one topic, or the answers of several getters of one object. Dropping it
+/// unsubscribes.
 pub(crate) struct Subscription {
     state: Arc<Mutex<State>>,
     ids: Vec<String>,
@@ -66,7 +69,8 @@ pub(crate) struct Subscription {
     parts: Vec<Value>,
 }
 
-/// An event, with its inbox's `part` and the room that it takes there. Among parts, null marks the end of a change.
+/// An event, with its inbox's `part` and the room that it takes there. Among parts, null marks the
+/// end of a change.
 type Queued = (Value, Option<usize>, OwnedSemaphorePermit);
 
 struct State {
@@ -84,7 +88,8 @@ struct State {
 struct Pending {
     due: Instant,
     reply: oneshot::Sender<Result<Value>>,
-    /// For `smt_subscribe`. The task opens the inbox, because the first event may follow the reply at once.
+    /// For `smt_subscribe`. The task opens the inbox, because the first event may follow the reply
+    /// at once.
     inbox: Option<Inbox>,
     _turn: Option<OwnedSemaphorePermit>,
 }
@@ -100,14 +105,28 @@ struct Inbox {
 
 impl Socket {
     pub(crate) async fn open(url: &Uri) -> Result<Socket> {
-        let socket = time::timeout(OPEN, connect(url)).await.map_err(|_| lost("connecting takes too long"))?;
+        let socket = time::timeout(OPEN, connect(url))
+            .await
+            .map_err(|_| lost("connecting takes too long"))?;
         let socket = socket.map_err(not_opened)?;
         let (outgoing, to_write) = mpsc::unbounded_channel();
         let (pending, inboxes, changed) = Default::default();
-        let state = State { outgoing: Ok(outgoing), next_id: 1, pending, inboxes, changed, heard: Instant::now() };
+        let state = State {
+            outgoing: Ok(outgoing),
+            next_id: 1,
+            pending,
+            inboxes,
+            changed,
+            heard: Instant::now(),
+        };
         let state = Arc::new(Mutex::new(state));
         let task = tokio::spawn(Task(state.clone()).run(socket, to_write)).abort_handle();
-        Ok(Socket { state, calls: Arc::new(Semaphore::new(CALLS_MAX)), task, process: std::process::id() })
+        Ok(Socket {
+            state,
+            calls: Arc::new(Semaphore::new(CALLS_MAX)),
+            task,
+            process: std::process::id(),
+        })
     }
 
     pub(crate) fn is_open(&self) -> bool {
@@ -125,16 +144,29 @@ impl Socket {
     }
 
     /// Sends a call and returns its result.
-    pub(crate) async fn call(&self, method: &str, params: &Value, login: Option<String>) -> Result<Value> {
+    pub(crate) async fn call(
+        &self,
+        method: &str,
+        params: &Value,
+        login: Option<String>,
+    ) -> Result<Value> {
         self.exchange(method, params, login, None).await
     }
 
-    pub(crate) async fn subscribe(&self, topics: &[Value], login: Option<String>) -> Result<Subscription> {
-        let ((sender, events), parts) = (mpsc::unbounded_channel(), vec![Value::Null; topics.len()]);
-        let mut subscription = Subscription { state: self.state.clone(), ids: Vec::new(), events, parts };
+    pub(crate) async fn subscribe(
+        &self,
+        topics: &[Value],
+        login: Option<String>,
+    ) -> Result<Subscription> {
+        let ((sender, events), parts) =
+            (mpsc::unbounded_channel(), vec![Value::Null; topics.len()]);
+        let mut subscription =
+            Subscription { state: self.state.clone(), ids: Vec::new(), events, parts };
         for (index, params) in topics.iter().enumerate() {
-            let (room, part) =
-                (Arc::new(Semaphore::new(INBOX_BYTES_MAX as usize)), (topics.len() > 1).then_some(index));
+            let (room, part) = (
+                Arc::new(Semaphore::new(INBOX_BYTES_MAX as usize)),
+                (topics.len() > 1).then_some(index),
+            );
             let inbox = Inbox { events: sender.clone(), room, answer: Vec::new(), part };
             let reply = self.exchange("smt_subscribe", params, login.clone(), Some(inbox)).await?;
             subscription.ids.push(field(&reply, "subscription")?);
@@ -170,15 +202,27 @@ impl Drop for Socket {
 }
 
 impl Subscription {
-    /// The next event. For several getters it lists all their `parts` after a change. An error is the end.
+    /// The next event. For several getters it lists all their `parts` after a change. An error is
+    /// the end.
     pub(crate) async fn next(&mut self) -> Result<Value> {
         loop {
-            match self.events.recv().await.unwrap_or_else(|| Err(lost("the subscription has ended")))? {
+            match self
+                .events
+                .recv()
+                .await
+                .unwrap_or_else(|| Err(lost("the subscription has ended")))?
+            {
                 (event, None, _) => return Ok(event),
                 (Value::Null, ..) if self.parts.contains(&Value::Null) => {}
                 (Value::Null, ..) => {
-                    let ordinal = self.parts.iter().filter_map(|part| field::<u64>(part, "ordinal").ok()).max();
-                    return Ok(json!({ "ordinal": ordinal.map(|ordinal| ordinal.to_string()), "parts": self.parts }));
+                    let ordinal = self
+                        .parts
+                        .iter()
+                        .filter_map(|part| field::<u64>(part, "ordinal").ok())
+                        .max();
+                    return Ok(
+                        json!({ "ordinal": ordinal.map(|ordinal| ordinal.to_string()), "parts": self.parts }),
+                    );
                 }
                 (event, Some(part), _) => self.parts[part] = event,
             }
@@ -201,14 +245,19 @@ impl State {
         inbox: Option<Inbox>,
         turn: Option<OwnedSemaphorePermit>,
     ) -> Result<oneshot::Receiver<Result<Value>>> {
-        let mut call = json!({ "jsonrpc": "2.0", "id": self.next_id, "method": method, "params": params });
+        let mut call =
+            json!({ "jsonrpc": "2.0", "id": self.next_id, "method": method, "params": params });
         if let Some(login) = login {
             call["login"] = login.into();
         }
         self.outgoing.as_ref().map_err(Error::clone)?.send(call.to_string()).map_err(lost)?;
-        let wait = Duration::from_millis(field(params, "timeout_ms").unwrap_or(WAIT_MS_DEFAULT).into());
+        let wait =
+            Duration::from_millis(field(params, "timeout_ms").unwrap_or(WAIT_MS_DEFAULT).into());
         let (reply, receiver) = oneshot::channel();
-        self.pending.insert(self.next_id, Pending { due: Instant::now() + wait + GRACE, reply, inbox, _turn: turn });
+        self.pending.insert(
+            self.next_id,
+            Pending { due: Instant::now() + wait + GRACE, reply, inbox, _turn: turn },
+        );
         self.next_id += 1;
         Ok(receiver)
     }
@@ -222,17 +271,19 @@ impl State {
 
     /// Takes a message of the endpoint. An error ends the socket.
     fn receive(&mut self, bytes: &[u8]) -> Result<()> {
-        let mut message: Value =
-            serde_json::from_slice(bytes).map_err(|_| bad_reply("the endpoint has sent a message that is no JSON"))?;
+        let mut message: Value = serde_json::from_slice(bytes)
+            .map_err(|_| bad_reply("the endpoint has sent a message that is no JSON"))?;
         if message["method"] == "smt_subscription" {
             let has_more = message["params"]["more"] == true;
             self.deliver(message["params"].take(), bytes.len())?;
             return self.end_change(has_more);
         }
         let pending = message["id"].as_u64().and_then(|id| self.pending.remove(&id));
-        let pending = pending.ok_or_else(|| bad_reply("the endpoint has sent a reply to no call"))?;
-        let result = check(&message)
-            .and_then(|()| message.get_mut("result").map(Value::take).ok_or_else(|| unreadable("result")));
+        let pending =
+            pending.ok_or_else(|| bad_reply("the endpoint has sent a reply to no call"))?;
+        let result = check(&message).and_then(|()| {
+            message.get_mut("result").map(Value::take).ok_or_else(|| unreadable("result"))
+        });
         if let (Some(inbox), Ok(result)) = (pending.inbox, &result) {
             let id: String = field(result, "subscription")?;
             if id.len() > SUBSCRIPTION_BYTES_MAX || self.inboxes.insert(id, inbox).is_some() {
@@ -244,7 +295,8 @@ impl State {
         Ok(())
     }
 
-    /// Takes a binary message, and delivers it like an event with the whole answer. An error ends the socket.
+    /// Takes a binary message, and delivers it like an event with the whole answer. An error ends
+    /// the socket.
     fn receive_patch(&mut self, bytes: &[u8]) -> Result<()> {
         let malformed = || bad_reply("the endpoint has sent a malformed patch");
         let frame = Frame::parse(bytes).ok_or_else(malformed)?;
@@ -253,7 +305,8 @@ impl State {
         inbox.answer = patch::apply(&inbox.answer, frame.patch).ok_or_else(malformed)?;
         // What counts is the size in memory, because a short patch can make a long answer.
         let size = 2 * inbox.answer.len() + EVENT_BYTES;
-        let event = json!({ "ordinal": frame.ordinal.to_string(), "answer": hex::encode(&inbox.answer) });
+        let event =
+            json!({ "ordinal": frame.ordinal.to_string(), "answer": hex::encode(&inbox.answer) });
         self.deliver(json!({ "subscription": id, "event": event }), size)?;
         self.end_change(frame.has_more)
     }
@@ -277,7 +330,9 @@ impl State {
         let queued = match news["closed"].as_str() {
             Some("finished") => Err(Error::new("pruned", "the node no longer has what comes next")),
             Some("slow_reader") => Err(slow()),
-            Some("behind") => Err(Error::passing("behind", "the node has no recent state of the shard")),
+            Some("behind") => {
+                Err(Error::passing("behind", "the node has no recent state of the shard"))
+            }
             Some(_) => Err(lost("the node has ended the subscription")),
             None => match inbox.room.clone().try_acquire_many_owned(room) {
                 Ok(room) => Ok((news["event"].take(), inbox.part, room)),
@@ -291,7 +346,8 @@ impl State {
         Ok(())
     }
 
-    /// Fails if the endpoint is overdue. Ends subscriptions whose caller gave up before it had the reply.
+    /// Fails if the endpoint is overdue. Ends subscriptions whose caller gave up before it had the
+    /// reply.
     fn tick(&mut self, now: Instant) -> Result<()> {
         if now > self.heard + SILENCE || self.pending.values().any(|pending| now > pending.due) {
             return Err(Error::passing("no_answer", "the endpoint has not answered in time"));
@@ -365,11 +421,12 @@ fn lost(why: impl std::fmt::Display) -> Error {
     Error::passing("disconnected", format!("the connection has failed: {why}"))
 }
 
-/// A node that refuses the handshake says why. A server that answers it with any other page is no node, unless its status means that it is
-/// busy or that its proxy cannot reach it.
+/// A node that refuses the handshake says why. A server that answers it with any other page is no
+/// node, unless its status means that it is busy or that its proxy cannot reach it.
 fn not_opened(error: Box<dyn std::error::Error + Send + Sync>) -> Error {
     let Some(tungstenite::Error::Http(page)) = error.downcast_ref() else { return lost(error) };
-    let reply = serde_json::from_slice(page.body().as_deref().unwrap_or_default()).unwrap_or_default();
+    let reply =
+        serde_json::from_slice(page.body().as_deref().unwrap_or_default()).unwrap_or_default();
     match check(&reply) {
         Err(refusal) if !refusal.is(&["bad_reply"]) => lost(refusal),
         _ if page.status().is_server_error() || page.status() == 429 => lost(error),
@@ -380,15 +437,32 @@ fn not_opened(error: Box<dyn std::error::Error + Send + Sync>) -> Error {
     }
 }
 
-async fn connect(url: &Uri) -> std::result::Result<WebSocket, Box<dyn std::error::Error + Send + Sync>> {
-    let (host, has_tls) = (url.host().unwrap_or_default().trim_matches(['[', ']']), url.scheme_str() == Some("wss"));
-    let tcp = TcpStream::connect((host, url.port_u16().unwrap_or(if has_tls { 443 } else { 80 }))).await?;
+async fn connect(
+    url: &Uri,
+) -> std::result::Result<WebSocket, Box<dyn std::error::Error + Send + Sync>> {
+    let (host, has_tls) =
+        (url.host().unwrap_or_default().trim_matches(['[', ']']), url.scheme_str() == Some("wss"));
+    let tcp = TcpStream::connect((host, url.port_u16().unwrap_or(if has_tls { 443 } else { 80 })))
+        .await?;
     tcp.set_nodelay(true)?;
     let transport: Box<dyn Transport> = if has_tls {
-        #[allow(deprecated, reason = "newer versions of rustls recommend aws-lc-rs, which takes much longer to build")]
-        let config = rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
-        let config = config.with_safe_default_protocol_versions()?.with_platform_verifier()?.with_no_client_auth();
-        Box::new(tokio_rustls::TlsConnector::from(Arc::new(config)).connect(host.to_owned().try_into()?, tcp).await?)
+        #[allow(
+            deprecated,
+            reason = "newer versions of rustls recommend aws-lc-rs, which takes much longer to \
+                      build"
+        )]
+        let config = rustls::ClientConfig::builder_with_provider(Arc::new(
+            rustls::crypto::ring::default_provider(),
+        ));
+        let config = config
+            .with_safe_default_protocol_versions()?
+            .with_platform_verifier()?
+            .with_no_client_auth();
+        Box::new(
+            tokio_rustls::TlsConnector::from(Arc::new(config))
+                .connect(host.to_owned().try_into()?, tcp)
+                .await?,
+        )
     } else {
         Box::new(tcp)
     };

@@ -1,11 +1,14 @@
-//! Small files that survive a power cut completely or not at all, and locks that end with their process. Or the same in memory.
+//! Small files that survive a power cut completely or not at all, and locks that end with their
+//! process. Or the same in memory.
 //!
-//! A file is written and synced under a temporary name in `tmp`, gets its name, and then its directory is synced. [`Store::create`]
-//! names it with a hard link, which fails if the name exists, so two processes never overwrite each other.
+//! A file is written and synced under a temporary name in `tmp`, gets its name, and then its
+//! directory is synced. [`Store::create`] names it with a hard link, which fails if the name
+//! exists, so two processes never overwrite each other.
 //!
-//! Syncing each of many files would take long. So [`Store::create_all`] writes their contents into one *pack* in `packs`, and links all
-//! their names to one small file that points to it. A pack begins with a row for each name: 16 bytes of the name's hash, and the offset and
-//! length of its content (u32, little endian).
+//! Syncing each of many files would take long. So [`Store::create_all`] writes their contents into
+//! one *pack* in `packs`, and links all their names to one small file that points to it. A pack
+//! begins with a row for each name: 16 bytes of the name's hash, and the offset and length of its
+//! content (u32, little endian).
 
 use crate::durable::{make_dir, sync_dir};
 use crate::key::random;
@@ -17,7 +20,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// A temporary file of this age was left by a crash. If its writer lives after all, the write fails.
+/// A temporary file of this age was left by a crash. If its writer lives after all, the write
+/// fails.
 const ABANDONED: Duration = Duration::from_secs(3_600);
 
 /// Most names of one file. NTFS allows 1,024.
@@ -51,7 +55,8 @@ pub(crate) struct Lock {
 
 impl Drop for Lock {
     fn drop(&mut self) {
-        // Closing the file is not enough, because a child that another thread is just starting has a copy of it.
+        // Closing the file is not enough, because a child that another thread is just starting has
+        // a copy of it.
         if let Some(file) = &self.file {
             drop(file.unlock());
         }
@@ -97,7 +102,10 @@ impl Store {
             bytes = unpack(&File::open(self.path(&pack_file(pack)))?, name, max + 1)?;
         }
         if bytes.len() > max {
-            return Err(io::Error::new(ErrorKind::FileTooLarge, format!("longer than {max} bytes")));
+            return Err(io::Error::new(
+                ErrorKind::FileTooLarge,
+                format!("longer than {max} bytes"),
+            ));
         }
         Ok(Some(bytes))
     }
@@ -107,44 +115,57 @@ impl Store {
         let dir = self.path(dir);
         if let Some(memory) = &self.memory {
             let memory = lock(memory);
-            let names = memory.files.range(dir.clone()..).map_while(|(path, _)| path.strip_prefix(&dir).ok());
+            let names = memory
+                .files
+                .range(dir.clone()..)
+                .map_while(|(path, _)| path.strip_prefix(&dir).ok());
             return Ok(names.map(|name| name.to_string_lossy().into_owned()).collect());
         }
         let entries = existing(fs::read_dir(dir))?.into_iter().flatten();
         entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
     }
 
-    /// Writes a file unless the name exists, and tells whether it did. Either way the name is durable afterwards.
+    /// Writes a file unless the name exists, and tells whether it did. Either way the name is
+    /// durable afterwards.
     pub(crate) fn create(&self, name: &str, bytes: &[u8]) -> io::Result<bool> {
         Ok(self.create_all(&[(name.to_owned(), bytes)])?.is_empty())
     }
 
-    /// Like [`create`](Self::create) for files of one directory, with a few syncs in all. Returns the names that have existed. A crash may
-    /// leave only the first ones. Files that were written together share their lock.
-    pub(crate) fn create_all(&self, files: &[(String, impl AsRef<[u8]>)]) -> io::Result<BTreeSet<String>> {
+    /// Like [`create`](Self::create) for files of one directory, with a few syncs in all. Returns
+    /// the names that have existed. A crash may leave only the first ones. Files that were written
+    /// together share their lock.
+    pub(crate) fn create_all(
+        &self,
+        files: &[(String, impl AsRef<[u8]>)],
+    ) -> io::Result<BTreeSet<String>> {
         let (mut absent, mut existed) = (Vec::new(), BTreeSet::new());
         for (name, bytes) in files {
             let is_new = match &self.memory {
                 Some(memory) => {
                     let (files, path) = (&mut lock(memory).files, self.path(name));
-                    !files.contains_key(&path) && files.insert(path, bytes.as_ref().to_vec()).is_none()
+                    !files.contains_key(&path)
+                        && files.insert(path, bytes.as_ref().to_vec()).is_none()
                 }
                 None => !self.has(name)?,
             };
             absent.extend(is_new.then_some((name.as_str(), bytes.as_ref())));
             existed.extend((!is_new).then(|| name.clone()));
         }
-        let Some((first, _)) = files.first().filter(|_| self.memory.is_none()) else { return Ok(existed) };
+        let Some((first, _)) = files.first().filter(|_| self.memory.is_none()) else {
+            return Ok(existed);
+        };
         for part in absent.chunks(LINKS_MAX) {
             let are_equal = part.iter().all(|(_, bytes)| *bytes == part[0].1);
             let content = if are_equal { part[0].1.to_vec() } else { self.pack(part)? };
             let temporary = self.prepare(&self.path(first), &content)?;
-            let linked = part.iter().try_for_each(|(name, _)| match fs::hard_link(&temporary, self.path(name)) {
-                Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-                    existed.insert(name.to_string());
-                    Ok(())
+            let linked = part.iter().try_for_each(|(name, _)| {
+                match fs::hard_link(&temporary, self.path(name)) {
+                    Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+                        existed.insert(name.to_string());
+                        Ok(())
+                    }
+                    linked => linked.and_then(|()| crash::point()),
                 }
-                linked => linked.and_then(|()| crash::point()),
             });
             fs::remove_file(&temporary)?;
             linked?;
@@ -191,7 +212,11 @@ impl Store {
     /// Makes a name durable, or its removal.
     pub(crate) fn sync(&self, name: &str) -> io::Result<()> {
         crash::point()?;
-        if self.memory.is_some() { Ok(()) } else { sync_dir(self.path(name).parent().unwrap_or(&self.dir)) }
+        if self.memory.is_some() {
+            Ok(())
+        } else {
+            sync_dir(self.path(name).parent().unwrap_or(&self.dir))
+        }
     }
 
     /// Locks a file. `None` if it is locked, also by this process, or if it does not exist.
@@ -203,7 +228,9 @@ impl Store {
                 is_free.then(|| Lock { file: None, in_memory: Some((memory.clone(), path)) })
             }
             // Some network file systems lock only files that are open for writing.
-            None => match existing(OpenOptions::new().read(true).write(true).open(path))?.map(|f| (f.try_lock(), f)) {
+            None => match existing(OpenOptions::new().read(true).write(true).open(path))?
+                .map(|f| (f.try_lock(), f))
+            {
                 Some((Ok(()), file)) => Some(Lock { file: Some(file), in_memory: None }),
                 Some((Err(TryLockError::Error(error)), _)) => return Err(error),
                 Some((Err(TryLockError::WouldBlock), _)) | None => None,
@@ -248,7 +275,8 @@ fn pack_file(id: &[u8]) -> String {
 fn unpack(mut pack: &File, name: &str, max: usize) -> io::Result<Vec<u8>> {
     let (rows, hash) = (read_up_to(pack, LINKS_MAX * ROW_BYTES)?, blake3::hash(name.as_bytes()));
     let row = rows.chunks_exact(ROW_BYTES).find(|row| row[..16] == hash.as_bytes()[..16]);
-    let row = row.ok_or_else(|| io::Error::new(ErrorKind::InvalidData, "its pack does not contain it"))?;
+    let row =
+        row.ok_or_else(|| io::Error::new(ErrorKind::InvalidData, "its pack does not contain it"))?;
     let number = |at: usize| u32::from_le_bytes([row[at], row[at + 1], row[at + 2], row[at + 3]]);
     pack.seek(SeekFrom::Start(number(16).into()))?;
     read_up_to(pack, max.min(number(20) as usize))

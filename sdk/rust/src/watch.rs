@@ -26,7 +26,8 @@ impl<T> Watch<T> {
         self.0.next().await
     }
 
-    /// Like [`next`](Self::next), but gives the retryable error `timeout` if nothing comes in time. The watch goes on.
+    /// Like [`next`](Self::next), but gives the retryable error `timeout` if nothing comes in time.
+    /// The watch goes on.
     pub async fn next_within(&mut self, timeout: Duration) -> Option<Result<T>> {
         let late = |_| Some(Err(Error::passing("timeout", "nothing new has come in time")));
         time::timeout(timeout, self.next()).await.unwrap_or_else(late)
@@ -42,10 +43,14 @@ impl<T> Stream for Watch<T> {
 }
 
 impl Connection {
-    /// Makes one attempt at `smt_subscribe`, and returns the events, with patches applied. The first error is the last item.
+    /// Makes one attempt at `smt_subscribe`, and returns the events, with patches applied. The
+    /// first error is the last item.
     pub async fn subscribe(&self, params: &Value) -> Result<Watch<Value>> {
-        let subscription =
-            self.while_open(self.subscription(std::slice::from_ref(params), params["topic"] == "answer")).await?;
+        let subscription = self
+            .while_open(
+                self.subscription(std::slice::from_ref(params), params["topic"] == "answer"),
+            )
+            .await?;
         Ok(Watch::new(stream::unfold(Some((self.clone(), subscription)), |open| async {
             let (connection, mut subscription) = open?;
             let event = connection.while_open(subscription.next()).await;
@@ -55,8 +60,10 @@ impl Connection {
     }
 
     async fn subscription(&self, params: &[Value], needs_login: bool) -> Result<Subscription> {
-        self.logged_in(needs_login, |link: Arc<Link>, login| async move { link.socket.subscribe(params, login).await })
-            .await
+        self.logged_in(needs_login, |link: Arc<Link>, login| async move {
+            link.socket.subscribe(params, login).await
+        })
+        .await
     }
 }
 
@@ -64,7 +71,8 @@ impl Connection {
 pub(crate) trait Topic: Send + 'static {
     type Item: Send;
 
-    /// The parameters of each `smt_subscribe` for a new start, and the lowest ordinal that may then come.
+    /// The parameters of each `smt_subscribe` for a new start, and the lowest ordinal that may then
+    /// come.
     fn start(&self) -> (Vec<Value>, u64);
 
     /// Whether an event has asked for a login.
@@ -81,8 +89,8 @@ pub(crate) trait Topic: Send + 'static {
     }
 }
 
-/// The items of a topic, across lost connections. A retryable error comes for each half minute in which no endpoint serves the topic. Any
-/// other error is the last item.
+/// The items of a topic, across lost connections. A retryable error comes for each half minute in
+/// which no endpoint serves the topic. Any other error is the last item.
 pub(crate) fn follow<T: Topic>(connection: Connection, topic: T) -> Watch<T::Item> {
     Watch::new(stream::unfold(Some(Follower { topic, open: None }), move |follower| {
         let connection = connection.clone();
@@ -117,7 +125,11 @@ impl<T: Topic> Follower<T> {
                 Some(open) => open,
                 None => Open::new(connection, self.topic.start(), self.topic.needs_login()).await?,
             };
-            let error = match open.next().await.and_then(|(ordinal, event)| self.topic.read(ordinal, &event)) {
+            let error = match open
+                .next()
+                .await
+                .and_then(|(ordinal, event)| self.topic.read(ordinal, &event))
+            {
                 Ok(item) => {
                     self.open = Some(open);
                     return Ok(item);
@@ -143,7 +155,11 @@ impl<T: Topic> Follower<T> {
 }
 
 impl Open {
-    async fn new(connection: &Connection, (params, oldest): (Vec<Value>, u64), needs_login: bool) -> Result<Open> {
+    async fn new(
+        connection: &Connection,
+        (params, oldest): (Vec<Value>, u64),
+        needs_login: bool,
+    ) -> Result<Open> {
         let attempt = || async {
             let turn = connection.turn();
             let subscription = connection.subscription(&params, needs_login).await?;

@@ -1,8 +1,10 @@
-//! The nodes on the path from a root to a key with their children, so that anyone can check the sums.
+//! The nodes on the path from a root to a key with their children, so that anyone can check the
+//! sums.
 //!
-//! Whoever makes a root could let a node state less than its children have together, so that accounts show more money than there is. If the
-//! sums on each path add up, the sums of any set of keys are at most the root's. Encoded it is
-//! the 128-byte preimages of the root's node and then, for each inner node on the way, of its non-empty children in order.
+//! Whoever makes a root could let a node state less than its children have together, so that
+//! accounts show more money than there is. If the sums on each path add up, the sums of any set of
+//! keys are at most the root's. Encoded it is the 128-byte preimages of the root's node and then,
+//! for each inner node on the way, of its non-empty children in order.
 
 use alloc::vec::Vec;
 
@@ -24,7 +26,9 @@ pub fn prove_sums<N: Nodes>(nodes: &N, key: &Key) -> Vec<u8> {
             break;
         }
         let below = child_slots(nodes, at, &inner);
-        bytes.extend(below.into_iter().flatten().filter_map(|child| nodes.open(child).block()).flatten());
+        bytes.extend(
+            below.into_iter().flatten().filter_map(|child| nodes.open(child).block()).flatten(),
+        );
         match below.into_iter().nth(usize::from(inner.turn(&path))).flatten() {
             Some(child) => at = child,
             None => break,
@@ -50,7 +54,8 @@ pub enum SumsError {
     },
 }
 
-/// Checks that sums add up on the whole way from `root` to `key`, or to where it would be. Cost: a hash for each node and child.
+/// Checks that sums add up on the whole way from `root` to `key`, or to where it would be. Cost: a
+/// hash for each node and child.
 ///
 /// # Errors
 ///
@@ -61,7 +66,11 @@ pub fn verify_sums(bytes: &[u8], root: &Root, key: &Key) -> Result<(), SumsError
     // The next block, which has to be the node with this hash; none for an empty slot.
     let mut open = |hash: &Hash| match hash {
         &EMPTY_HASH => Ok(None),
-        _ => blocks.next().filter(|block| block_hash(block) == *hash).map(Some).ok_or(SumsError::Nodes),
+        _ => blocks
+            .next()
+            .filter(|block| block_hash(block) == *hash)
+            .map(Some)
+            .ok_or(SumsError::Nodes),
     };
     let path = KeyPath::new(key);
     let mut at = open(&root.hash)?;
@@ -89,8 +98,8 @@ pub fn verify_sums(bytes: &[u8], root: &Root, key: &Key) -> Result<(), SumsError
     if blocks.next().is_none() && rest.is_empty() { Ok(()) } else { Err(SumsError::Nodes) }
 }
 
-/// The child of an inner node that a path leads to; the inner option is none where the node's skip leaves the path. None for a node that no
-/// trie has.
+/// The child of an inner node that a path leads to; the inner option is none where the node's skip
+/// leaves the path. None for a node that no trie has.
 fn turn_at(node: &Block, path: &KeyPath) -> Option<Option<u8>> {
     let [depth, len, ..] = *node.get(97..)? else { return None };
     check_skip(len, depth).ok()?;
@@ -101,5 +110,7 @@ fn turn_at(node: &Block, path: &KeyPath) -> Option<Option<u8>> {
 /// The slots of an inner node's non-empty children.
 fn child_slots<N: Nodes>(nodes: &N, at: N::At, inner: &InnerNode) -> [Option<N::At>; 3] {
     let mut turn = 0..;
-    inner.children.map(|hash| turn.next().filter(|_| hash != EMPTY_HASH).map(|turn| nodes.child(at, turn)))
+    inner
+        .children
+        .map(|hash| turn.next().filter(|_| hash != EMPTY_HASH).map(|turn| nodes.child(at, turn)))
 }

@@ -1,13 +1,15 @@
 //! Snapshots of a trie in chunks, each of which can be checked on its own against the root.
 //!
-//! A [`Chunk`] is the whole content of one slot: its levels lead from the root to the slot as those of a single proof do,
-//! its entries are all that stands below. [`chunk_at`] makes one; [`Chunk::verify`] rebuilds the slot's hash from
-//! the entries and climbs the levels. Chunks are requested by their part of the key space, see [`Span`].
+//! A [`Chunk`] is the whole content of one slot: its levels lead from the root to the slot as those
+//! of a single proof do, its entries are all that stands below. [`chunk_at`] makes one;
+//! [`Chunk::verify`] rebuilds the slot's hash from the entries and climbs the levels. Chunks are
+//! requested by their part of the key space, see [`Span`].
 //!
 //! # Cutting
 //!
-//! With `m` the largest number of entries of a chunk: a slot with 1 to `m` keys is one chunk; a slot with more is cut into
-//! the chunks of its node's children; an empty slot has none. Starting at the root's slot this gives chunks in key order.
+//! With `m` the largest number of entries of a chunk: a slot with 1 to `m` keys is one chunk; a
+//! slot with more is cut into the chunks of its node's children; an empty slot has none. Starting
+//! at the root's slot this gives chunks in key order.
 //!
 //! # Encoding
 //!
@@ -15,16 +17,18 @@
 //!
 //! `root depth (u8) · level count (u8) · levels · entry count (u32) · entries`
 //!
-//! Levels are those of a single proof (crate header), root side first, for any key of the chunk; what stands below the
-//! last is the leaf or inner node of the chunk's slot. An entry is `key (32) · sum (u64) · length (u16) · value`. There
-//! are 1 to [`CHUNK_ENTRIES_MAX`] entries; their keys ascend strictly and share the trits before the slot's depth, and
-//! their sums fit u64 together.
+//! Levels are those of a single proof (crate header), root side first, for any key of the chunk;
+//! what stands below the last is the leaf or inner node of the chunk's slot. An entry is
+//! `key (32) · sum (u64) · length (u16) · value`. There are 1 to [`CHUNK_ENTRIES_MAX`] entries;
+//! their keys ascend strictly and share the trits before the slot's depth, and their sums fit u64
+//! together.
 //!
 //! # What is shown
 //!
-//! A chunk that passes the check is the *complete* content of its slot: the slot's hash, which the root commits to, is
-//! rebuilt by the rules of the format from nothing but the entries. Sums are shown with it: all additions are redone. No slot is
-//! missing once the spans of the chunks cover the key space.
+//! A chunk that passes the check is the *complete* content of its slot: the slot's hash, which the
+//! root commits to, is rebuilt by the rules of the format from nothing but the entries. Sums are
+//! shown with it: all additions are redone. No slot is missing once the spans of the chunks cover
+//! the key space.
 
 mod span;
 mod subtree;
@@ -42,7 +46,8 @@ use crate::{Key, KeyPath, PATH_TRITS, ROOT_DEPTH_MAX, Root};
 /// Most entries of a chunk.
 pub const CHUNK_ENTRIES_MAX: usize = 1 << 14;
 /// Longest encoding of a chunk, in bytes: 162 levels and the most entries with the longest values.
-pub const CHUNK_BYTES_MAX: usize = 6 + PATH_TRITS as usize * (10 + 64) + CHUNK_ENTRIES_MAX * (42 + VALUE_BYTES_MAX);
+pub const CHUNK_BYTES_MAX: usize =
+    6 + PATH_TRITS as usize * (10 + 64) + CHUNK_ENTRIES_MAX * (42 + VALUE_BYTES_MAX);
 
 /// A key with what it maps to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -109,7 +114,8 @@ pub struct VerifiedChunk {
 }
 
 impl VerifiedChunk {
-    /// Depth of the chunk's slot: all keys of the trie that share this many trits with the chunk's are in it.
+    /// Depth of the chunk's slot: all keys of the trie that share this many trits with the chunk's
+    /// are in it.
     pub fn slot(&self) -> u8 {
         self.slot
     }
@@ -158,7 +164,8 @@ impl Chunk {
     ///
     /// # Errors
     ///
-    /// [`ChunkDecodeError`] for anything else; it never panics and allocates in proportion to `bytes`.
+    /// [`ChunkDecodeError`] for anything else; it never panics and allocates in proportion to
+    /// `bytes`.
     pub fn decode(bytes: &[u8]) -> Result<Self, ChunkDecodeError> {
         let mut reader = Reader::new(bytes, CHUNK_BYTES_MAX)?;
         let [root_depth, level_count] = reader.array()?;
@@ -168,7 +175,8 @@ impl Chunk {
         if level_count > PATH_TRITS {
             return Err(ShapeError::LevelCount(level_count).into());
         }
-        let levels: Vec<_> = (0..level_count).map(|_| Level::read(&mut reader)).collect::<Result<_, _>>()?;
+        let levels: Vec<_> =
+            (0..level_count).map(|_| Level::read(&mut reader)).collect::<Result<_, _>>()?;
         let count = u32::from_le_bytes(reader.array()?);
         if count == 0 || usize::try_from(count).map_or(true, |count| count > CHUNK_ENTRIES_MAX) {
             return Err(ChunkDecodeError::EntryCount(count));
@@ -184,7 +192,8 @@ impl Chunk {
 
     /// Checks that the chunk is the complete content of its slot in the trie with this root.
     ///
-    /// Cost: about two hashes of 128 bytes an entry, a level at a time through the many-lane kernel.
+    /// Cost: about two hashes of 128 bytes an entry, a level at a time through the many-lane
+    /// kernel.
     ///
     /// # Errors
     ///
@@ -192,7 +201,8 @@ impl Chunk {
     pub fn verify(self, root: &Root) -> Result<VerifiedChunk, ChunkError> {
         let slot = self.slot();
         let subtree = subtree_root(slot, &self.entries)?;
-        let path = self.entries.first().map_or(KeyPath::new(&[0; 32]), |entry| KeyPath::new(&entry.key));
+        let path =
+            self.entries.first().map_or(KeyPath::new(&[0; 32]), |entry| KeyPath::new(&entry.key));
         let hash = Level::climb(&self.levels, slot, &path, subtree.hash)?;
         let got = Root { hash, sum: self.levels.first().map_or(subtree.sum, |top| top.sum) };
         if got != *root {
@@ -202,7 +212,8 @@ impl Chunk {
         Ok(VerifiedChunk { slot, span, entries: self.entries })
     }
 
-    /// Depth of the slot; where levels lead past the path's end, some depth that the check of their shape refuses.
+    /// Depth of the slot; where levels lead past the path's end, some depth that the check of their
+    /// shape refuses.
     fn slot(&self) -> u8 {
         Level::slot_below(&self.levels, self.root_depth)
     }

@@ -1,7 +1,7 @@
 //! The one encoding of a proof, and the checks that make it the only one.
 //!
-//! Layout: crate header. Every length is bounded before it is read, so decoding allocates at most what the
-//! longest proof needs.
+//! Layout: crate header. Every length is bounded before it is read, so decoding allocates at most
+//! what the longest proof needs.
 
 use alloc::vec::Vec;
 
@@ -10,7 +10,8 @@ use crate::proof::{End, Level, OffPath, Proof};
 use crate::{EMPTY_HASH, Hash, PATH_TRITS, ROOT_DEPTH_MAX};
 
 /// Longest encoding of a proof, in bytes: 162 levels with both siblings and the longest value.
-pub const PROOF_BYTES_MAX: usize = 2 + PATH_TRITS as usize * (2 + 8 + 64) + 1 + 8 + 2 + VALUE_BYTES_MAX;
+pub const PROOF_BYTES_MAX: usize =
+    2 + PATH_TRITS as usize * (2 + 8 + 64) + 1 + 8 + 2 + VALUE_BYTES_MAX;
 
 /// Flags of a level in midstate form.
 const MIDSTATE_FLAGS: u8 = 0x80;
@@ -90,8 +91,10 @@ pub enum ShapeError {
 impl Proof {
     /// The proof's encoding; at most [`PROOF_BYTES_MAX`] bytes.
     pub fn encode(&self) -> Vec<u8> {
-        let mut bytes = Vec::with_capacity(self.levels.len().saturating_mul(64).saturating_add(128));
-        let count = u8::try_from(self.levels.len()).expect("a canonical proof has at most 162 levels");
+        let mut bytes =
+            Vec::with_capacity(self.levels.len().saturating_mul(64).saturating_add(128));
+        let count =
+            u8::try_from(self.levels.len()).expect("a canonical proof has at most 162 levels");
         bytes.extend([self.root_depth, count]);
         self.levels.iter().for_each(|level| level.write(&mut bytes));
         self.end.write(&mut bytes);
@@ -102,7 +105,8 @@ impl Proof {
     ///
     /// # Errors
     ///
-    /// [`DecodeError`] for anything else; it never panics and never allocates past a proof's bounds.
+    /// [`DecodeError`] for anything else; it never panics and never allocates past a proof's
+    /// bounds.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes, PROOF_BYTES_MAX)?;
         let [root_depth, count] = reader.array()?;
@@ -131,8 +135,13 @@ impl Proof {
     }
 }
 
-/// The rules of shape for levels from the root's slot down to what stands `below` them; answers that slot's depth.
-pub(crate) fn check_levels(root_depth: u8, levels: &[Level], below: Below) -> Result<u8, ShapeError> {
+/// The rules of shape for levels from the root's slot down to what stands `below` them; answers
+/// that slot's depth.
+pub(crate) fn check_levels(
+    root_depth: u8,
+    levels: &[Level],
+    below: Below,
+) -> Result<u8, ShapeError> {
     let mut slot = root_depth;
     let mut levels = levels.iter().peekable();
     while let Some(level) = levels.next() {
@@ -278,7 +287,12 @@ impl End {
                 let key = reader.array()?;
                 let sum = reader.u64()?;
                 let value_len = checked_len(reader.u16()?)?;
-                Ok(Self::OtherLeaf { key, content: read_content(value_len, reader)?, value_len, sum })
+                Ok(Self::OtherLeaf {
+                    key,
+                    content: read_content(value_len, reader)?,
+                    value_len,
+                    sum,
+                })
             }
             3 => {
                 let skip = read_skip(reader)?;
@@ -390,7 +404,10 @@ fn write_children(children: &[Hash], bytes: &mut Vec<u8>) {
 }
 
 /// The children that `flags` says are not empty.
-fn read_children<const N: usize>(flags: u8, reader: &mut Reader<'_>) -> Result<[Hash; N], DecodeError> {
+fn read_children<const N: usize>(
+    flags: u8,
+    reader: &mut Reader<'_>,
+) -> Result<[Hash; N], DecodeError> {
     let mut children = [EMPTY_HASH; N];
     let mut rest = flags;
     for child in &mut children {

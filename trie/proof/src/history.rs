@@ -1,56 +1,60 @@
 //! History accumulator: an append-only Merkle tree over 32-byte entries, one root at any time.
 //!
-//! An entry is opaque here; a node appends one digest an epoch, that of the epoch's transactions. [`History`] appends
-//! and gives the root while holding at most 48 hashes; whoever keeps all nodes ([`HistoryNodes`], in memory
-//! [`HistoryLog`]) proves that an entry is in a history ([`InclusionProof`]) and that one history begins with another
-//! ([`ConsistencyProof`]).
+//! An entry is opaque here; a node appends one digest an epoch, that of the epoch's transactions.
+//! [`History`] appends and gives the root while holding at most 48 hashes; whoever keeps all nodes
+//! ([`HistoryNodes`], in memory [`HistoryLog`]) proves that an entry is in a history
+//! ([`InclusionProof`]) and that one history begins with another ([`ConsistencyProof`]).
 //!
 //! # Tree
 //!
-//! The shape is that of RFC 6962 and RFC 9162 (section 2.1), the hashes are our own. For entries `D = d[0], …, d[n-1]`:
+//! The shape is that of RFC 6962 and RFC 9162 (section 2.1), the hashes are our own. For entries
+//! `D = d[0], …, d[n-1]`:
 //!
 //! * `n = 0`: the tree's hash `H(D)` is 32 zero bytes;
 //! * `n = 1`: `H(D)` is keyed BLAKE3 of `d[0]` (32 bytes) under [`HISTORY_LEAF_KEY`];
 //! * `n > 1`: with `k` the largest power of two *below* `n`, `H(D)` is keyed BLAKE3 of the 64 bytes
 //!   `H(d[0..k]) ‖ H(d[k..n])` under [`HISTORY_NODE_KEY`].
 //!
-//! The two keys are ASCII: `smt-trie history leaf BLAKE3 k 1` and `smt-trie history node BLAKE3 k 1`. What is
-//! committed to is the [`HistoryRoot`], the pair of size `n` and `H(D)`; encoded `n (u64) ‖ H(D)`, 40 bytes. `n` is at
-//! most [`HISTORY_SIZE_MAX`]. All integers are little-endian.
+//! The two keys are ASCII: `smt-trie history leaf BLAKE3 k 1` and
+//! `smt-trie history node BLAKE3 k 1`. What is committed to is the [`HistoryRoot`], the pair of
+//! size `n` and `H(D)`; encoded `n (u64) ‖ H(D)`, 40 bytes. `n` is at most [`HISTORY_SIZE_MAX`].
+//! All integers are little-endian.
 //!
 //! # Proofs
 //!
-//! *Inclusion* of entry `m` in a history of `n` entries, `m < n`: `m (u64) · n (u64) · hashes`. The hashes are the RFC's
-//! `PATH(m, D)`, leaf side first:
+//! *Inclusion* of entry `m` in a history of `n` entries, `m < n`: `m (u64) · n (u64) · hashes`. The
+//! hashes are the RFC's `PATH(m, D)`, leaf side first:
 //!
 //! * `n = 1`: none;
-//! * else, `k` as above: `PATH(m, d[0..k])` and then `H(d[k..n])` if `m < k`, else `PATH(m - k, d[k..n])` and then
-//!   `H(d[0..k])`.
+//! * else, `k` as above: `PATH(m, d[0..k])` and then `H(d[k..n])` if `m < k`, else
+//!   `PATH(m - k, d[k..n])` and then `H(d[0..k])`.
 //!
-//! *Consistency* of the first `m` of `n` entries, `m <= n`: `m (u64) · n (u64) · hashes`. None if `m = 0`, since every
-//! history begins with the empty one. Else they are the RFC's `PROOF(m, D) = SUBPROOF(m, D, true)`, where
-//! `SUBPROOF(m, D, whole)` is
+//! *Consistency* of the first `m` of `n` entries, `m <= n`: `m (u64) · n (u64) · hashes`. None if
+//! `m = 0`, since every history begins with the empty one. Else they are the RFC's
+//! `PROOF(m, D) = SUBPROOF(m, D, true)`, where `SUBPROOF(m, D, whole)` is
 //!
 //! * `m = n`: nothing if `whole`, else `H(D)`;
 //! * `m <= k`: `SUBPROOF(m, d[0..k], whole)` and then `H(d[k..n])`;
 //! * `m > k`: `SUBPROOF(m - k, d[k..n], false)` and then `H(d[0..k])`.
 //!
-//! The two numbers decide how many hashes there are, so a proof has one encoding; other lengths are refused.
+//! The two numbers decide how many hashes there are, so a proof has one encoding; other lengths are
+//! refused.
 //!
 //! # Why this binds
 //!
-//! Leaves and nodes are hashed under different keys, so neither passes for the other; the shape is a function of the
-//! size, and the root states it, so an index or a size cannot be read another way. Finding two histories with one root
-//! is finding a collision of keyed BLAKE3. The size is in no hash: under a false size, a true hash shows entries at
-//! indices they do not have. A signature of a history must cover the pair.
+//! Leaves and nodes are hashed under different keys, so neither passes for the other; the shape is
+//! a function of the size, and the root states it, so an index or a size cannot be read another
+//! way. Finding two histories with one root is finding a collision of keyed BLAKE3. The size is in
+//! no hash: under a false size, a true hash shows entries at indices they do not have. A signature
+//! of a history must cover the pair.
 
 mod log;
 mod proof;
 
 pub use log::{HistoryLog, HistoryNodes, MissingNode};
 pub use proof::{
-    ConsistencyProof, HISTORY_PROOF_BYTES_MAX, HistoryDecodeError, HistoryError, InclusionProof, VerifiedExtension,
-    VerifiedHistoryEntry,
+    ConsistencyProof, HISTORY_PROOF_BYTES_MAX, HistoryDecodeError, HistoryError, InclusionProof,
+    VerifiedExtension, VerifiedHistoryEntry,
 };
 
 use alloc::string::ToString;
@@ -88,7 +92,8 @@ pub struct HistoryFull;
 
 /// A history as its appender needs it: its size and the roots of its complete subtrees.
 ///
-/// Encoded (borsh) as `size (u64) · peaks`, 32 bytes for each bit set in the size, highest bit first.
+/// Encoded (borsh) as `size (u64) · peaks`, 32 bytes for each bit set in the size, highest bit
+/// first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct History {
     size: u64,
@@ -112,8 +117,9 @@ impl History {
         HistoryRoot { size: self.size, hash: bag(self.peaks.iter().copied()) }
     }
 
-    /// The complete subtrees that the history consists of, largest first: height, index among those of its height, hash. Whoever goes on
-    /// from here without earlier nodes needs these for proofs about later entries.
+    /// The complete subtrees that the history consists of, largest first: height, index among those
+    /// of its height, hash. Whoever goes on from here without earlier nodes needs these for proofs
+    /// about later entries.
     pub fn peaks(&self) -> impl Iterator<Item = (u8, u64, &Hash)> {
         let size = self.size;
         let heights = (0..64u8).rev().filter(move |height| size >> height & 1 == 1);
@@ -129,17 +135,24 @@ impl History {
         self.append_with(entry, |_, _, _| ())
     }
 
-    /// [`History::append`] that also gives every node the entry completes to `completed`, with its height and its index
-    /// among the nodes of that height: what a [`HistoryNodes`] keeps. Leaf first.
+    /// [`History::append`] that also gives every node the entry completes to `completed`, with its
+    /// height and its index among the nodes of that height: what a [`HistoryNodes`] keeps. Leaf
+    /// first.
     ///
     /// # Errors
     ///
     /// [`HistoryFull`]; nothing is changed then.
-    pub fn append_with(&mut self, entry: &Hash, mut completed: impl FnMut(u8, u64, &Hash)) -> Result<(), HistoryFull> {
-        let size = self.size.checked_add(1).filter(|&size| size <= HISTORY_SIZE_MAX).ok_or(HistoryFull)?;
+    pub fn append_with(
+        &mut self,
+        entry: &Hash,
+        mut completed: impl FnMut(u8, u64, &Hash),
+    ) -> Result<(), HistoryFull> {
+        let size =
+            self.size.checked_add(1).filter(|&size| size <= HISTORY_SIZE_MAX).ok_or(HistoryFull)?;
         let mut hash = leaf_hash(entry);
         completed(0, self.size, &hash);
-        // A carry as in binary addition: each trailing one of the old size is a peak that is now a left half.
+        // A carry as in binary addition: each trailing one of the old size is a peak that is now a
+        // left half.
         for height in (1..=48).take(usize_of_u32(self.size.trailing_ones())) {
             let left = self.peaks.pop().expect("there is a peak for each bit of the size");
             hash = node_hash(&left, &hash);
@@ -164,7 +177,9 @@ impl BorshDeserialize for History {
         if size > HISTORY_SIZE_MAX {
             return Err(Error::new(ErrorKind::InvalidData, HistoryFull.to_string()));
         }
-        let peaks = (0..size.count_ones()).map(|_| Hash::deserialize_reader(reader)).collect::<IoResult<_>>()?;
+        let peaks = (0..size.count_ones())
+            .map(|_| Hash::deserialize_reader(reader))
+            .collect::<IoResult<_>>()?;
         Ok(Self { size, peaks })
     }
 }
@@ -182,7 +197,8 @@ fn node_hash(left: &Hash, right: &Hash) -> Hash {
     *blake3::keyed_hash(HISTORY_NODE_KEY, &both).as_bytes()
 }
 
-/// The tree over complete subtrees of falling size, left to right: each is the left half of what follows it.
+/// The tree over complete subtrees of falling size, left to right: each is the left half of what
+/// follows it.
 fn bag(peaks: impl DoubleEndedIterator<Item = Hash>) -> Hash {
     peaks.rev().reduce(|right, left| node_hash(&left, &right)).unwrap_or(HistoryRoot::EMPTY.hash)
 }

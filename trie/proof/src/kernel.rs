@@ -1,12 +1,13 @@
 //! BLAKE3 of 128 bytes, whole or from its middle, one at a time or many side by side.
 //!
-//! A node's preimage is one BLAKE3 chunk of two 64-byte blocks: two compressions. Many preimages go to the
-//! `blake3` crate's own many-input code.
+//! A node's preimage is one BLAKE3 chunk of two 64-byte blocks: two compressions. Many preimages go
+//! to the `blake3` crate's own many-input code.
 
 #![allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
-    reason = "hashing kernel on fixed-size arrays; every index is a constant or bounded by a constant length"
+    reason = "hashing kernel on fixed-size arrays; every index is a constant or bounded by a \
+              constant length"
 )]
 
 use blake3::IncrementCounter;
@@ -28,8 +29,16 @@ pub type Midstate = [u8; 32];
 
 const HALF_BYTES: u8 = 64;
 /// The initial chaining value, and BLAKE3's constants; those of SHA-256.
-const IV: [u32; 8] =
-    [0x6A09_E667, 0xBB67_AE85, 0x3C6E_F372, 0xA54F_F53A, 0x510E_527F, 0x9B05_688C, 0x1F83_D9AB, 0x5BE0_CD19];
+const IV: [u32; 8] = [
+    0x6A09_E667,
+    0xBB67_AE85,
+    0x3C6E_F372,
+    0xA54F_F53A,
+    0x510E_527F,
+    0x9B05_688C,
+    0x1F83_D9AB,
+    0x5BE0_CD19,
+];
 const CHUNK_START: u8 = 1;
 const CHUNK_END: u8 = 2;
 const ROOT: u8 = 8;
@@ -37,7 +46,8 @@ const ROOT: u8 = 8;
 /// How many references to blocks stand on the stack for one call.
 const GROUP: usize = 64;
 
-/// The hashes of many preimages, `hashes[i]` that of `blocks[i]`; what is longer on one side is left alone.
+/// The hashes of many preimages, `hashes[i]` that of `blocks[i]`; what is longer on one side is
+/// left alone.
 ///
 /// Cost: two compressions a block, up to sixteen blocks side by side.
 pub fn hash_blocks(blocks: &[Block], hashes: &mut [Hash]) {
@@ -50,7 +60,16 @@ fn hash_blocks_on(platform: Platform, blocks: &[Block], hashes: &mut [Hash]) {
         let mut refs = [&[0; NODE_BYTES]; GROUP];
         refs.iter_mut().zip(blocks).for_each(|(to, block)| *to = block);
         let out = hashes[..count].as_flattened_mut();
-        platform.hash_many(&refs[..count], &IV, 0, IncrementCounter::No, 0, CHUNK_START, CHUNK_END | ROOT, out);
+        platform.hash_many(
+            &refs[..count],
+            &IV,
+            0,
+            IncrementCounter::No,
+            0,
+            CHUNK_START,
+            CHUNK_END | ROOT,
+            out,
+        );
     }
 }
 

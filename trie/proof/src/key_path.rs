@@ -4,7 +4,8 @@
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
     clippy::cast_possible_truncation,
-    reason = "arithmetic kernel on fixed-size arrays; every index and width is bounded by a constant"
+    reason = "arithmetic kernel on fixed-size arrays; every index and width is bounded by a \
+              constant"
 )]
 
 use crate::Key;
@@ -34,10 +35,12 @@ const FIVE_TRITS: [u16; 243] = {
     table
 };
 
-/// The two-bit form of a number of forty trits. Halving it each time keeps the divisions independent.
+/// The two-bit form of a number of forty trits. Halving it each time keeps the divisions
+/// independent.
 fn forty_trits(number: u64) -> u128 {
     let ten = |number: u32| {
-        u64::from(FIVE_TRITS[(number / 243) as usize]) << 10 | u64::from(FIVE_TRITS[(number % 243) as usize])
+        u64::from(FIVE_TRITS[(number / 243) as usize]) << 10
+            | u64::from(FIVE_TRITS[(number % 243) as usize])
     };
     let twenty = |number: u32| ten(number / 3u32.pow(10)) << 20 | ten(number % 3u32.pow(10));
     let half = 3u64.pow(20);
@@ -51,7 +54,8 @@ pub struct KeyPath {
     words: [u64; 6],
 }
 
-/// The first 40 trits of the path of `key`, as one number: `floor(key * 3^40 / 2^256)`, below `3^40`.
+/// The first 40 trits of the path of `key`, as one number: `floor(key * 3^40 / 2^256)`, below
+/// `3^40`.
 ///
 /// Ordered as keys are, so most work on paths is work on this number. Cost: four multiplications.
 #[inline]
@@ -95,7 +99,8 @@ impl KeyPath {
         PATH_TRITS
     }
 
-    /// The path that shares the first `len` trits and goes on with zeros: the first in the slot at that depth.
+    /// The path that shares the first `len` trits and goes on with zeros: the first in the slot at
+    /// that depth.
     #[must_use]
     pub fn head(&self, len: u8) -> Self {
         let mut words = self.words;
@@ -109,7 +114,8 @@ impl KeyPath {
         Self { words }
     }
 
-    /// The path with another trit at `index`; `trit` is 0 to 2. Indices from [`PATH_TRITS`] on change nothing.
+    /// The path with another trit at `index`; `trit` is 0 to 2. Indices from [`PATH_TRITS`] on
+    /// change nothing.
     #[must_use]
     pub fn with_trit(mut self, index: u8, trit: u8) -> Self {
         if index < PATH_TRITS {
@@ -122,7 +128,10 @@ impl KeyPath {
     /// Two bits a trit, first trit in the highest bits of the first byte.
     pub fn to_bytes(&self) -> [u8; PATH_BYTES] {
         let mut bytes = [0; PATH_BYTES];
-        bytes.chunks_exact_mut(8).zip(&self.words).for_each(|(part, word)| part.copy_from_slice(&word.to_be_bytes()));
+        bytes
+            .chunks_exact_mut(8)
+            .zip(&self.words)
+            .for_each(|(part, word)| part.copy_from_slice(&word.to_be_bytes()));
         bytes
     }
 

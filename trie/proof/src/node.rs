@@ -56,7 +56,8 @@ impl Skip {
         self.len == 0
     }
 
-    /// Trits `from .. from + len` of `path`; `len` is at most [`SKIP_TRITS_MAX`], `from + len` at most [`PATH_TRITS`].
+    /// Trits `from .. from + len` of `path`; `len` is at most [`SKIP_TRITS_MAX`], `from + len` at
+    /// most [`PATH_TRITS`].
     pub fn of_path(path: &KeyPath, from: u8, len: u8) -> Self {
         let mut packed = [0; SKIP_BYTES];
         pack_trits(path, from, len, &mut packed);
@@ -172,7 +173,9 @@ pub fn content(value: &[u8]) -> Content {
     let mut content = [0; VALUE_INLINE_MAX];
     match content.get_mut(..value.len()) {
         Some(inline) => inline.copy_from_slice(value),
-        None => content[..32].copy_from_slice(blake3::keyed_hash(VALUE_DIGEST_KEY, value).as_bytes()),
+        None => {
+            content[..32].copy_from_slice(blake3::keyed_hash(VALUE_DIGEST_KEY, value).as_bytes())
+        }
     }
     content
 }

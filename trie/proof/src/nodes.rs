@@ -5,8 +5,8 @@ use crate::key_path::KeyPath;
 use crate::node::{Skip, content, inner_block, leaf_block};
 use crate::{Hash, Key};
 
-/// A trie as the hash format has it. Implemented by tries; everything that builds proofs or chunks is
-/// generic over it.
+/// A trie as the hash format has it. Implemented by tries; everything that builds proofs or chunks
+/// is generic over it.
 pub trait Nodes {
     /// Names the content of one slot.
     type At: Copy;
@@ -20,7 +20,8 @@ pub trait Nodes {
     /// What stands in a slot.
     fn open(&self, at: Self::At) -> Slot<'_>;
 
-    /// The slot of child `turn` (0 to 2) of the inner node at `at`; only asked for children that are not empty.
+    /// The slot of child `turn` (0 to 2) of the inner node at `at`; only asked for children that
+    /// are not empty.
     fn child(&self, at: Self::At, turn: u8) -> Self::At;
 }
 
@@ -48,7 +49,8 @@ pub struct LeafNode<'a> {
     pub sum: u64,
 }
 
-/// An inner node as it is hashed; a skip too long for one node is two of these, the upper with one child.
+/// An inner node as it is hashed; a skip too long for one node is two of these, the upper with one
+/// child.
 #[derive(Clone, Copy, Debug)]
 pub struct InnerNode {
     /// Depth of its slot.

@@ -1,16 +1,16 @@
 //! Inclusion and absence proofs: what they hold and how they are checked.
 //!
-//! A [`Proof`] comes from [`crate::prove`] or from [`Proof::decode`], both of which give only the canonical
-//! shape (see `codec.rs`: skips and depths in range, sums that do not shrink upwards, one-child nodes by the
-//! rule). [`Proof::verify`] does what depends on key and root.
+//! A [`Proof`] comes from [`crate::prove`] or from [`Proof::decode`], both of which give only the
+//! canonical shape (see `codec.rs`: skips and depths in range, sums that do not shrink upwards,
+//! one-child nodes by the rule). [`Proof::verify`] does what depends on key and root.
 
 use alloc::vec::Vec;
 
 use crate::kernel::{self, Block, Midstate, block_hash};
 use crate::key_path::KeyPath;
 use crate::node::{
-    Content, EMPTY_BLOCK, Skip, content, inner_block, leaf_block, pack_trits, second_half, second_half_mut,
-    write_inner_head, write_inner_tail,
+    Content, EMPTY_BLOCK, Skip, content, inner_block, leaf_block, pack_trits, second_half,
+    second_half_mut, write_inner_head, write_inner_tail,
 };
 use crate::{EMPTY_HASH, Hash, Key, Root};
 
@@ -36,7 +36,8 @@ pub(crate) struct Level {
 /// The children of a level that are not on the path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum OffPath {
-    /// For a key that turns to child 0 or 1: the other two in child order, [`EMPTY_HASH`] where there is none.
+    /// For a key that turns to child 0 or 1: the other two in child order, [`EMPTY_HASH`] where
+    /// there is none.
     Siblings([Hash; 2]),
     /// For a key that turns to child 2: what BLAKE3 has made of children 0 and 1.
     Midstate(Midstate),
@@ -130,7 +131,8 @@ impl Proof {
     /// [`ProofError`], whenever anything was altered or belongs to another key or root.
     pub fn verify(&self, root: &Root, key: &Key) -> Result<VerifiedEntry, ProofError> {
         let path = KeyPath::new(key);
-        // The shape check bounds the depth by the path's length, so nothing saturates in a proof that decoded.
+        // The shape check bounds the depth by the path's length, so nothing saturates in a proof
+        // that decoded.
         let slot = Level::slot_below(&self.levels, self.root_depth);
         self.end.check(self.root_depth, slot, key, &path)?;
         let mut block = EMPTY_BLOCK;
@@ -149,12 +151,19 @@ impl Proof {
 impl Level {
     /// Depth of the slot below all `levels`, the first of which stands at depth `slot`.
     pub(crate) fn slot_below(levels: &[Self], slot: u8) -> u8 {
-        levels.iter().fold(slot, |slot, level| slot.saturating_add(level.skip_len).saturating_add(1))
+        levels
+            .iter()
+            .fold(slot, |slot, level| slot.saturating_add(level.skip_len).saturating_add(1))
     }
 
-    /// Goes up from the slot at depth `slot` on `path`, below all `levels`, whose hash is `hash`; answers the hash of
-    /// the first level's node.
-    pub(crate) fn climb(levels: &[Self], slot: u8, path: &KeyPath, hash: Hash) -> Result<Hash, ProofError> {
+    /// Goes up from the slot at depth `slot` on `path`, below all `levels`, whose hash is `hash`;
+    /// answers the hash of the first level's node.
+    pub(crate) fn climb(
+        levels: &[Self],
+        slot: u8,
+        path: &KeyPath,
+        hash: Hash,
+    ) -> Result<Hash, ProofError> {
         let mut block = EMPTY_BLOCK;
         let (mut slot, mut hash) = (slot, hash);
         for level in levels.iter().rev() {
@@ -172,8 +181,8 @@ impl Level {
         below.saturating_sub(self.skip_len).saturating_sub(1)
     }
 
-    /// Writes the preimage of this level, at depth `slot` on `path`, over the child `on_path`; where the level has
-    /// a midstate, which is given back, the second half alone.
+    /// Writes the preimage of this level, at depth `slot` on `path`, over the child `on_path`;
+    /// where the level has a midstate, which is given back, the second half alone.
     fn write_block(
         &self,
         slot: u8,
@@ -213,7 +222,8 @@ impl End {
         }
     }
 
-    /// Writes the preimage of what stands in the slot at depth `slot` to which `key` leads; `false` if nothing does.
+    /// Writes the preimage of what stands in the slot at depth `slot` to which `key` leads; `false`
+    /// if nothing does.
     fn write_block(&self, slot: u8, key: &Key, block: &mut Block) -> bool {
         *block = match self {
             Self::Empty => return false,
@@ -222,7 +232,9 @@ impl End {
                 let value_len = u16::try_from(value.len()).unwrap_or(u16::MAX);
                 leaf_block(slot, key, &content(value), value_len, *sum)
             }
-            Self::OtherLeaf { key, content, value_len, sum } => leaf_block(slot, key, content, *value_len, *sum),
+            Self::OtherLeaf { key, content, value_len, sum } => {
+                leaf_block(slot, key, content, *value_len, *sum)
+            }
             Self::Diverging { skip, sum, children } => inner_block(slot, skip, children, *sum),
         };
         true
@@ -232,7 +244,9 @@ impl End {
     fn sum(&self) -> u64 {
         match self {
             Self::Empty => 0,
-            Self::Present { sum, .. } | Self::OtherLeaf { sum, .. } | Self::Diverging { sum, .. } => *sum,
+            Self::Present { sum, .. }
+            | Self::OtherLeaf { sum, .. }
+            | Self::Diverging { sum, .. } => *sum,
         }
     }
 

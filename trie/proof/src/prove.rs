@@ -56,5 +56,10 @@ fn leaf_end(leaf: &LeafNode<'_>, key: &Key) -> End {
     if leaf.key == key {
         return End::Present { value: leaf.value.to_vec(), sum };
     }
-    End::OtherLeaf { key: *leaf.key, content: content(leaf.value), value_len: leaf.value_len(), sum }
+    End::OtherLeaf {
+        key: *leaf.key,
+        content: content(leaf.value),
+        value_len: leaf.value_len(),
+        sum,
+    }
 }

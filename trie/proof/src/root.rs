@@ -6,7 +6,9 @@ use crate::{EMPTY_HASH, Hash, PATH_TRITS};
 pub const ROOT_DEPTH_MAX: u8 = PATH_TRITS - 1;
 
 /// What a trie commits to: the hash of its root slot and the sum of all its leaves.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, borsh::BorshSerialize, borsh::BorshDeserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, Hash, borsh::BorshSerialize, borsh::BorshDeserialize,
+)]
 pub struct Root {
     /// Hash of the root slot.
     pub hash: Hash,

@@ -13,7 +13,10 @@ impl Partition {
     pub(crate) fn moments(&self, epoch: Option<u64>) -> Moments {
         let Some(epoch) = epoch else { return Moments::NOW };
         let found = self.versions.binary_search_by_key(&epoch, |version| version.epoch).ok();
-        found.and_then(|found| self.versions.get(found)).expect("a partition has the versions of its trie").moments
+        found
+            .and_then(|found| self.versions.get(found))
+            .expect("a partition has the versions of its trie")
+            .moments
     }
 
     /// A node as it was at a moment.
@@ -41,8 +44,8 @@ impl Partition {
         leaf.value(&self.long)
     }
 
-    /// The path of some key below a node, as it was at a moment. Cost: a walk down; needed only for prefixes of more than
-    /// 40 trits.
+    /// The path of some key below a node, as it was at a moment. Cost: a walk down; needed only for
+    /// prefixes of more than 40 trits.
     pub(crate) fn path_below(&self, node: &NodeCell, moments: Moments) -> KeyPath {
         let mut node = node;
         loop {
@@ -56,12 +59,21 @@ impl Partition {
     }
 
     /// The leaf of `key` below `at`, as it was at a moment.
-    pub(crate) fn find(&self, mut at: Ref, key: &Key, head: u64, moments: Moments) -> Option<&LeafCell> {
+    pub(crate) fn find(
+        &self,
+        mut at: Ref,
+        key: &Key,
+        head: u64,
+        moments: Moments,
+    ) -> Option<&LeafCell> {
         // Skips need no look: a leaf carries its key. Each step goes down at least one trit.
         loop {
             match at.named() {
                 Named::Nothing => return None,
-                Named::Leaf(leaf) => return Some(self.leaf_at(leaf, moments.leaves)).filter(|leaf| leaf.key == *key),
+                Named::Leaf(leaf) => {
+                    return Some(self.leaf_at(leaf, moments.leaves))
+                        .filter(|leaf| leaf.key == *key);
+                }
                 Named::Node(node) => {
                     let node = self.node_at(node, moments.nodes);
                     at = node.children[turn(key, head, node.branch)];
@@ -84,8 +96,14 @@ impl Partition {
         }
     }
 
-    /// The leaves below `at` whose keys are not less than `first`, in key order, as they were at a moment.
-    pub(crate) fn leaves_from(&self, first: Key, at: Ref, moments: Moments) -> impl Iterator<Item = (&Key, Entry<'_>)> {
+    /// The leaves below `at` whose keys are not less than `first`, in key order, as they were at a
+    /// moment.
+    pub(crate) fn leaves_from(
+        &self,
+        first: Key,
+        at: Ref,
+        moments: Moments,
+    ) -> impl Iterator<Item = (&Key, Entry<'_>)> {
         let (mut stack, mut is_seeking) = (vec![at], true);
         std::iter::from_fn(move || {
             loop {
@@ -95,7 +113,9 @@ impl Partition {
                 }
                 match at.named() {
                     Named::Nothing => {}
-                    Named::Node(node) => stack.extend(self.node_at(node, moments.nodes).children.iter().rev()),
+                    Named::Node(node) => {
+                        stack.extend(self.node_at(node, moments.nodes).children.iter().rev())
+                    }
                     Named::Leaf(leaf) => {
                         let leaf = self.leaf_at(leaf, moments.leaves);
                         is_seeking = false;

@@ -11,7 +11,8 @@ pub(crate) fn copy(view: View<'_>, settings: Settings, entries_max: usize) -> (V
         let chunk = Chunk::decode(&bytes).unwrap().verify(&view.root()).unwrap();
         next = chunk.span().until;
         let entries = chunk.into_entries().into_iter();
-        leaves.extend(entries.map(|entry| (entry.key, Leaf { value: entry.value, sum: entry.sum })));
+        leaves
+            .extend(entries.map(|entry| (entry.key, Leaf { value: entry.value, sum: entry.sum })));
         encoded.push(bytes);
     }
     (encoded, Trie::build(settings, leaves).unwrap())

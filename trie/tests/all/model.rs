@@ -6,7 +6,9 @@ use crate::oracle::{self, Model};
 use std::collections::{BTreeMap, VecDeque};
 
 use proptest::prelude::*;
-use smt_trie::{Entry, Key, Leaf, ROOT_DEPTH_MAX, Root, Settings, Trie, UpdateError, VALUE_BYTES_MAX, View};
+use smt_trie::{
+    Entry, Key, Leaf, ROOT_DEPTH_MAX, Root, Settings, Trie, UpdateError, VALUE_BYTES_MAX, View,
+};
 
 /// Keys that meet: near a few centres, at every distance from 1 to 2^255.
 fn key() -> impl Strategy<Value = Key> {
@@ -57,7 +59,8 @@ proptest! {
         retain_every in 1usize..4,
         keep in 0usize..4,
     ) {
-        // Of two tries one retains versions, so that updates copy what they change, and one never does.
+        // Of two tries one retains versions, so that updates copy what they change, and one never
+        // does.
         let settings = Settings { partition_trits, ..Settings::default() };
         let (mut trie, mut alone) = (Trie::with_settings(settings), Trie::new(0));
         let (mut model, mut versions) = (Model::new(), VecDeque::new());

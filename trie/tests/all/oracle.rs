@@ -10,5 +10,9 @@ pub(crate) type Model = BTreeMap<Key, Leaf>;
 
 /// The root of a trie of these keys.
 pub(crate) fn root(model: &Model, root_depth: usize) -> Root {
-    Reference::new(root_depth as u8, model.iter().map(|(key, leaf)| (*key, (leaf.value.clone(), leaf.sum)))).root()
+    Reference::new(
+        root_depth as u8,
+        model.iter().map(|(key, leaf)| (*key, (leaf.value.clone(), leaf.sum))),
+    )
+    .root()
 }

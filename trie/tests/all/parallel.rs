@@ -15,7 +15,8 @@ fn leaf(number: u64) -> Option<Leaf> {
 fn run(settings: Settings) -> Trie {
     let mut trie = Trie::with_settings(settings);
     let all = 0..60_000u64;
-    trie.update(&all.clone().map(|number| (key(number), leaf(number))).collect::<Vec<_>>()).unwrap();
+    trie.update(&all.clone().map(|number| (key(number), leaf(number))).collect::<Vec<_>>())
+        .unwrap();
     trie.retain(1);
     let changed = all.clone().step_by(2).map(|number| (key(number), leaf(number + 1)));
     trie.update(&changed.collect::<Vec<_>>()).unwrap();
@@ -31,7 +32,9 @@ fn threads_and_layout_do_not_show() {
     let plain = run(Settings::small(0));
     assert_eq!(plain.len(), 40_000);
     for partition_trits in [0, 1, 3, 6] {
-        for (parallel, huge_pages) in [(Parallel::Auto, true), (Parallel::Auto, false), (Parallel::Never, true)] {
+        for (parallel, huge_pages) in
+            [(Parallel::Auto, true), (Parallel::Auto, false), (Parallel::Never, true)]
+        {
             let settings = Settings { root_depth: 0, partition_trits, parallel, huge_pages };
             // Two threads at least, also on a machine with one core.
             let pool = rayon::ThreadPoolBuilder::new().num_threads(3).build().unwrap();

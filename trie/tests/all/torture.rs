@@ -1,4 +1,5 @@
-//! Long random lives of tries against a model: every layout, every root depth, versions that come and go.
+//! Long random lives of tries against a model: every layout, every root depth, versions that come
+//! and go.
 //!
 //! `SEED=<n> CASES=<n> cargo test -p smt-trie --test all torture` draws other lives, or one again.
 
@@ -8,8 +9,8 @@ use oracle::Model;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 use smt_trie::{
-    EMPTY_HASH, Entry, Hash, Key, KeyPath, Leaf, Nodes, Parallel, ROOT_DEPTH_MAX, Root, Settings, Slot, Trie,
-    UpdateError, VALUE_BYTES_MAX, View, block_hash,
+    EMPTY_HASH, Entry, Hash, Key, KeyPath, Leaf, Nodes, Parallel, ROOT_DEPTH_MAX, Root, Settings,
+    Slot, Trie, UpdateError, VALUE_BYTES_MAX, View, block_hash,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -27,14 +28,17 @@ fn tries_live_as_their_models_do() {
     // Some threads, also on a machine with one core.
     let pool = rayon::ThreadPoolBuilder::new().num_threads(3).build().unwrap();
     for seed in first..first + cases {
-        if let Err(panic) = catch_unwind(AssertUnwindSafe(|| pool.install(|| Life::new(seed).run()))) {
+        if let Err(panic) =
+            catch_unwind(AssertUnwindSafe(|| pool.install(|| Life::new(seed).run())))
+        {
             eprintln!("again: SEED={seed} CASES=1 cargo test -p smt-trie --test all torture");
             resume_unwind(panic);
         }
     }
 }
 
-/// Cells, values and what versions leave behind are used again: the same rounds over and over need no more memory.
+/// Cells, values and what versions leave behind are used again: the same rounds over and over need
+/// no more memory.
 #[test]
 fn memory_does_not_grow_with_age() {
     let mut trie = Trie::with_settings(Settings { partition_trits: 1, ..Settings::default() });
@@ -42,10 +46,17 @@ fn memory_does_not_grow_with_age() {
     let mut sizes = Vec::new();
     for round in 1..=60 {
         let change = |number: u64| {
-            let value = vec![round as u8; if (number + round).is_multiple_of(3) { VALUE_BYTES_MAX } else { 8 }];
-            (key(number), Some(Leaf { value, sum: 1 }).filter(|_| !(number + round).is_multiple_of(4)))
+            let value = vec![
+                round as u8;
+                if (number + round).is_multiple_of(3) { VALUE_BYTES_MAX } else { 8 }
+            ];
+            (
+                key(number),
+                Some(Leaf { value, sum: 1 }).filter(|_| !(number + round).is_multiple_of(4)),
+            )
         };
-        let batch: Batch = (0..400).filter(|number| (number / 2 + round).is_multiple_of(2)).map(change).collect();
+        let batch: Batch =
+            (0..400).filter(|number| (number / 2 + round).is_multiple_of(2)).map(change).collect();
         trie.update(&batch).unwrap();
         trie.retain(round);
         trie.prune(round - round % 4);
@@ -55,7 +66,10 @@ fn memory_does_not_grow_with_age() {
     assert!(old.iter().max() <= young.iter().max(), "{sizes:?}");
 }
 
-#[allow(clippy::disallowed_methods, reason = "a person chooses the cases; without that they are always the same")]
+#[allow(
+    clippy::disallowed_methods,
+    reason = "a person chooses the cases; without that they are always the same"
+)]
 fn setting(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().expect("SEED and CASES are numbers"))
 }
@@ -119,7 +133,9 @@ impl Draw {
             let bits = if self.percent(skewed) { self.below(free + 1) } else { free };
             let near = if self.percent(skewed) { self.below(keys.len()) } else { 0 };
             let key = self.near(&keys[near].clone(), bits);
-            if keys.len() < want && KeyPath::new(&key).common_trits(&KeyPath::new(&keys[0])) >= settings.root_depth {
+            if keys.len() < want
+                && KeyPath::new(&key).common_trits(&KeyPath::new(&keys[0])) >= settings.root_depth
+            {
                 keys.push(key);
             }
         }
@@ -281,7 +297,11 @@ impl Life {
     fn prune(&mut self) {
         let oldest = self.versions.front().map_or(0, |(epoch, _)| *epoch) as usize;
         let span = (self.clock as usize * 10 + 20).saturating_sub(oldest);
-        let before = if self.draw.percent(30) { u64::MAX } else { (oldest + 1 + self.draw.below(span)) as u64 };
+        let before = if self.draw.percent(30) {
+            u64::MAX
+        } else {
+            (oldest + 1 + self.draw.below(span)) as u64
+        };
         self.trie.prune(before);
         self.versions.retain(|(epoch, _)| *epoch >= before);
     }
@@ -319,7 +339,9 @@ impl Life {
         assert_holds(self.trie.current(), &self.now);
 
         let (view, state) = match self.versions.front() {
-            Some((epoch, state)) if self.draw.percent(50) => (self.trie.view(*epoch).unwrap(), state),
+            Some((epoch, state)) if self.draw.percent(50) => {
+                (self.trie.view(*epoch).unwrap(), state)
+            }
             _ => (self.trie.current(), &self.now),
         };
         let mut asked: Vec<Key> = (0..4).map(|_| self.draw.pick(&self.keys)).collect();
@@ -328,7 +350,10 @@ impl Life {
             let want = state.model.get(key);
             assert_eq!(view.get(key), want.map(entry));
             let shown = view.prove(key).verify(&state.root, key).unwrap();
-            assert_eq!((shown.value(), shown.sum()), (want.map(|leaf| &*leaf.value), want.map(|leaf| leaf.sum)));
+            assert_eq!(
+                (shown.value(), shown.sum()),
+                (want.map(|leaf| &*leaf.value), want.map(|leaf| leaf.sum))
+            );
         }
         if self.draw.percent(10) {
             self.assert_no_leak();
@@ -358,7 +383,8 @@ fn assert_holds(view: View<'_>, state: &State) {
     assert_eq!(Root { hash, sum }, state.root);
 }
 
-/// Hash and sum of a slot from the leaves up; what inner nodes keep of their children must be the same.
+/// Hash and sum of a slot from the leaves up; what inner nodes keep of their children must be the
+/// same.
 fn rehash<N: Nodes>(nodes: &N, at: N::At) -> (Hash, u64) {
     let slot = nodes.open(at);
     let sum = match &slot {

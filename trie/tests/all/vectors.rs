@@ -1,4 +1,5 @@
-//! The vectors that `consensus/vectors/vectors_trie.py` computes from the written rules, against this crate.
+//! The vectors that `consensus/vectors/vectors_trie.py` computes from the written rules, against
+//! this crate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -6,8 +7,8 @@ use std::path::PathBuf;
 use crate::chunks;
 use serde::Deserialize;
 use smt_trie::{
-    ConsistencyProof, HistoryLog, HistoryNodes as _, InclusionProof, Key, KeyPath, Leaf, NODE_BYTES, PATH_TRITS, Proof,
-    Root, Settings, Trie,
+    ConsistencyProof, HistoryLog, HistoryNodes as _, InclusionProof, Key, KeyPath, Leaf,
+    NODE_BYTES, PATH_TRITS, Proof, Root, Settings, Trie,
 };
 
 #[derive(Deserialize)]
@@ -88,7 +89,8 @@ fn batch(case: &RootCase) -> Vec<(Key, Option<Leaf>)> {
     case.entries
         .iter()
         .map(|entry| {
-            let leaf = Leaf { value: hex::decode(&entry.value).unwrap(), sum: entry.sum.parse().unwrap() };
+            let leaf =
+                Leaf { value: hex::decode(&entry.value).unwrap(), sum: entry.sum.parse().unwrap() };
             (bytes32(&entry.key), Some(leaf))
         })
         .collect()
@@ -107,8 +109,10 @@ fn tries() -> BTreeMap<String, (Trie, RootCase)> {
 
 #[test]
 fn every_file_is_read() {
-    let found: BTreeSet<String> =
-        std::fs::read_dir(folder()).unwrap().map(|file| file.unwrap().file_name().into_string().unwrap()).collect();
+    let found: BTreeSet<String> = std::fs::read_dir(folder())
+        .unwrap()
+        .map(|file| file.unwrap().file_name().into_string().unwrap())
+        .collect();
     let known = ["chunks", "history", "key_path", "nodes", "proofs", "roots"];
     assert_eq!(found, known.map(|name| format!("{name}.json")).into());
 }

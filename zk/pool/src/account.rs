@@ -54,7 +54,8 @@ pub enum EventKind {
     },
     /// This account has paid somebody.
     Sent {
-        /// The owner of the new note. `None` if the payer's wallet has not recorded that, or not truthfully.
+        /// The owner of the new note. `None` if the payer's wallet has not recorded that, or not
+        /// truthfully.
         payee: Option<PrivateAddress>,
     },
     /// Money has left the pool.
@@ -83,10 +84,12 @@ impl Account {
         sum(self.notes.iter().take(2).map(|note| note.amount))
     }
 
-    /// The most that one transfer can spend after merges. Each further note takes one merge, which costs `merge_fee`.
+    /// The most that one transfer can spend after merges. Each further note takes one merge, which
+    /// costs `merge_fee`.
     #[must_use]
     pub fn spendable(&self, merge_fee: Amount) -> Amount {
-        let further = self.notes.iter().skip(2).filter_map(|note| note.amount.checked_sub(merge_fee));
+        let further =
+            self.notes.iter().skip(2).filter_map(|note| note.amount.checked_sub(merge_fee));
         sum(further.chain([self.at_hand()]))
     }
 
@@ -96,7 +99,9 @@ impl Account {
         for (entry, index) in entries.iter().zip(0..) {
             let mut fees = Amount(entry.fees);
             let found = match &entry.action {
-                Action::Deposit(deposit, amount) => Vec::from_iter(scanner.deposit(deposit, Amount(*amount))),
+                Action::Deposit(deposit, amount) => {
+                    Vec::from_iter(scanner.deposit(deposit, Amount(*amount)))
+                }
                 Action::Spend(spend) => scanner.spend(spend, entry),
             };
             for (kind, amount) in found {
@@ -116,7 +121,12 @@ impl Account {
 
 impl OwnedNote {
     pub(crate) fn new(note: &Note, key: &ViewingKey, position: u64) -> OwnedNote {
-        OwnedNote { amount: note.amount, blinding: note.blinding, position, nullifier: note.nullifier(key, position) }
+        OwnedNote {
+            amount: note.amount,
+            blinding: note.blinding,
+            position,
+            nullifier: note.nullifier(key, position),
+        }
     }
 }
 
@@ -130,7 +140,11 @@ struct Scanner<'a> {
 
 impl Scanner<'_> {
     fn deposit(&mut self, deposit: &Deposit, amount: Amount) -> Option<(EventKind, Amount)> {
-        let note = Note { owner: self.key.address().owner, blinding: self.key.deposit_blinding(&deposit.salt), amount };
+        let note = Note {
+            owner: self.key.address().owner,
+            blinding: self.key.deposit_blinding(&deposit.salt),
+            amount,
+        };
         (*note.hidden_owner().as_bytes() == deposit.hidden_owner).then(|| {
             self.keep(&note, self.position);
             (EventKind::Deposited, amount)
@@ -138,10 +152,16 @@ impl Scanner<'_> {
     }
 
     fn spend(&mut self, spend: &Spend, entry: &Entry) -> Vec<(EventKind, Amount)> {
-        let spent = sum(spend.nullifiers.iter().filter_map(|mark| self.unspent.remove(mark)).map(|note| note.amount));
+        let spent = sum(spend
+            .nullifiers
+            .iter()
+            .filter_map(|mark| self.unspent.remove(mark))
+            .map(|note| note.amount));
         let mut own = Vec::new();
         for (output, position) in spend.outputs.iter().flatten().zip(self.position..) {
-            own.extend(Note::decrypt(output, self.key).inspect(|(note, _)| self.keep(note, position)));
+            own.extend(
+                Note::decrypt(output, self.key).inspect(|(note, _)| self.keep(note, position)),
+            );
         }
         if spent != Amount::ZERO {
             return outgoing(spend, spent, entry, &own);
@@ -161,8 +181,14 @@ impl Scanner<'_> {
     }
 }
 
-/// Where the money of the account's spent notes has gone. `own`: the new notes that stay in the account.
-fn outgoing(spend: &Spend, spent: Amount, entry: &Entry, own: &[(Note, Attachment)]) -> Vec<(EventKind, Amount)> {
+/// Where the money of the account's spent notes has gone. `own`: the new notes that stay in the
+/// account.
+fn outgoing(
+    spend: &Spend,
+    spent: Amount,
+    entry: &Entry,
+    own: &[(Note, Attachment)],
+) -> Vec<(EventKind, Amount)> {
     let mut events = Vec::new();
     if let Some((withdrawal, number)) = spend.withdrawal.as_ref().zip(entry.payment) {
         let (payee, memo) = (Address(withdrawal.payee.0), withdrawal.memo.clone());
@@ -170,10 +196,12 @@ fn outgoing(spend: &Spend, spent: Amount, entry: &Entry, own: &[(Note, Attachmen
         events.push((kind, Amount(withdrawal.amount)));
     }
     let kept = sum(own.iter().map(|(note, _)| note.amount));
-    let known = sum(events.iter().map(|(_, withdrawn)| *withdrawn).chain([kept, Amount(entry.fees)]));
+    let known =
+        sum(events.iter().map(|(_, withdrawn)| *withdrawn).chain([kept, Amount(entry.fees)]));
     if let Some(sent) = spent.checked_sub(known).filter(|sent| *sent != Amount::ZERO) {
         let payee = own.last().and_then(|(change, attachment)| {
-            let ([paid, _], payee) = (spend.outputs.as_ref()?, PrivateAddress::from_bytes(attachment)?);
+            let ([paid, _], payee) =
+                (spend.outputs.as_ref()?, PrivateAddress::from_bytes(attachment)?);
             (*change.payment(&payee, sent).hash().as_bytes() == paid.note).then_some(payee)
         });
         events.push((EventKind::Sent { payee }, sent));
@@ -184,7 +212,8 @@ fn outgoing(spend: &Spend, spent: Amount, entry: &Entry, own: &[(Note, Attachmen
     events
 }
 
-/// Real notes are part of the supply. Only forged ones, which a development key allows, can reach the limit.
+/// Real notes are part of the supply. Only forged ones, which a development key allows, can reach
+/// the limit.
 pub(crate) fn sum(amounts: impl IntoIterator<Item = Amount>) -> Amount {
     Amount(amounts.into_iter().fold(0, |sum, amount| sum.saturating_add(amount.0)))
 }

@@ -1,7 +1,7 @@
 //! Plans a transfer: which notes it spends, which it makes, and the inputs of its proof.
 //!
-//! It always spends the two largest notes. So an account's notes become fewer as it pays, and a second draft from the same notes excludes
-//! the first.
+//! It always spends the two largest notes. So an account's notes become fewer as it pays, and a
+//! second draft from the same notes excludes the first.
 
 use crate::account::{Account, OwnedNote, sum};
 use crate::keys::{PrivateAddress, SpendingKey, ViewingKey, derive};
@@ -38,7 +38,8 @@ pub enum Order {
         /// It is public.
         memo: String,
     },
-    /// A withdrawal of the two largest notes, less the gas fee and the network's fee. It works even in a full pool.
+    /// A withdrawal of the two largest notes, less the gas fee and the network's fee. It works even
+    /// in a full pool.
     Exit {
         /// The address of a key.
         payee: Address,
@@ -50,7 +51,8 @@ pub enum Order {
 /// A transfer without its proof.
 #[derive(Clone)]
 pub struct Draft {
-    /// Two notes do not cover the order, so this only merges them. Draft the order again when it has run.
+    /// Two notes do not cover the order, so this only merges them. Draft the order again when it
+    /// has run.
     pub is_merge: bool,
     /// What the payee gets.
     pub amount: Amount,
@@ -67,7 +69,10 @@ pub struct Draft {
 #[non_exhaustive]
 pub enum DraftError {
     /// The notes do not cover it.
-    #[error("this takes {need} with its fees, but the private notes cover only {have} after the fees of merging them")]
+    #[error(
+        "this takes {need} with its fees, but the private notes cover only {have} after the fees \
+         of merging them"
+    )]
     Insufficient {
         /// What the notes are worth, less the cost of merging them.
         have: Amount,
@@ -76,7 +81,8 @@ pub enum DraftError {
     },
     /// The payee is an object.
     #[error(
-        "an object could return the money, and the pool would not know whose it is; withdraw to a key, and pay from there"
+        "an object could return the money, and the pool would not know whose it is; withdraw to a \
+         key, and pay from there"
     )]
     ObjectPayee,
     /// The amount is 0.
@@ -99,8 +105,8 @@ struct Plan {
 }
 
 impl Draft {
-    /// The next transfer for an order. `account` is what [`Log::scan`] finds for this key. The transfer expires two to three minutes
-    /// after `time_ms`. Cost: builds the log's tree.
+    /// The next transfer for an order. `account` is what [`Log::scan`] finds for this key. The
+    /// transfer expires two to three minutes after `time_ms`. Cost: builds the log's tree.
     ///
     /// # Errors
     /// [`DraftError`].
@@ -115,15 +121,24 @@ impl Draft {
         order.check()?;
         let viewing = key.viewing_key();
         let (plan, change) = Plan::choose(pool, account, order, viewing.address())?;
-        let note = |index: usize| account.notes.get(index).copied().map_or_else(|| dummy(&viewing), Ok);
+        let note =
+            |index: usize| account.notes.get(index).copied().map_or_else(|| dummy(&viewing), Ok);
         let spent = [note(0)?, note(1)?];
         let (made, outputs) = plan.outputs(&viewing.address(), change)?.unzip();
 
         let (tree, anchor) = log.tree();
         let nullifiers = spent.map(|note| *note.nullifier.as_bytes());
-        let expires_min = u32::try_from((time_ms / 60_000).saturating_add(LIFETIME_MIN)).unwrap_or(u32::MAX);
+        let expires_min =
+            u32::try_from((time_ms / 60_000).saturating_add(LIFETIME_MIN)).unwrap_or(u32::MAX);
         let withdrawal = plan.withdrawal.clone();
-        let spend = Spend { anchor, expires_min, doublings: pool.doublings, nullifiers, outputs, withdrawal };
+        let spend = Spend {
+            anchor,
+            expires_min,
+            doublings: pool.doublings,
+            nullifiers,
+            outputs,
+            withdrawal,
+        };
         let binding = spend.binding(&pool.terms, &smt_object::Address(pool.address.0));
         let paths = tree.paths(spent.map(|note| note.position));
         let number = |amount: Amount| Field::from_u64(amount.0);
@@ -136,8 +151,14 @@ impl Draft {
             ("blinding", spent.map(|note| note.blinding).into()),
             ("trit", paths.trits),
             ("sibling", paths.siblings),
-            ("newHiddenOwner", made.map(|notes| notes.map(|note| note.hidden_owner())).unwrap_or_default().into()),
-            ("newAmount", made.map(|notes| notes.map(|note| number(note.amount))).unwrap_or_default().into()),
+            (
+                "newHiddenOwner",
+                made.map(|notes| notes.map(|note| note.hidden_owner())).unwrap_or_default().into(),
+            ),
+            (
+                "newAmount",
+                made.map(|notes| notes.map(|note| number(note.amount))).unwrap_or_default().into(),
+            ),
         ]);
         let amount = plan.amount();
         Ok(Draft { is_merge: amount == Amount::ZERO, amount, fees: plan.fees, spend, inputs })
@@ -148,9 +169,15 @@ impl Order {
     fn check(&self) -> Result<(), DraftError> {
         use Order::{Exit, Send, Withdraw};
         match self {
-            Send { amount: Amount(0), .. } | Withdraw { amount: Amount(0), .. } => Err(DraftError::ZeroAmount),
-            Withdraw { payee, .. } | Exit { payee, .. } if payee.is_object() => Err(DraftError::ObjectPayee),
-            Send { memo, .. } | Withdraw { memo, .. } | Exit { memo, .. } if memo.len() > MAX_MEMO_BYTES => {
+            Send { amount: Amount(0), .. } | Withdraw { amount: Amount(0), .. } => {
+                Err(DraftError::ZeroAmount)
+            }
+            Withdraw { payee, .. } | Exit { payee, .. } if payee.is_object() => {
+                Err(DraftError::ObjectPayee)
+            }
+            Send { memo, .. } | Withdraw { memo, .. } | Exit { memo, .. }
+                if memo.len() > MAX_MEMO_BYTES =>
+            {
                 Err(DraftError::LongMemo)
             }
             _ => Ok(()),
@@ -168,18 +195,25 @@ impl Plan {
     ) -> Result<(Plan, Amount), DraftError> {
         let at_hand = account.at_hand();
         let transfer_fee = pool.transfer_fee();
-        let merge = Plan { payment: Some((own, Amount::ZERO, [0; 64])), withdrawal: None, fees: transfer_fee };
+        let merge = Plan {
+            payment: Some((own, Amount::ZERO, [0; 64])),
+            withdrawal: None,
+            fees: transfer_fee,
+        };
         let withdraw = |payee: &Address, amount, memo: &String| {
             Some(Withdrawal { payee: smt_object::Address(payee.0), amount, memo: memo.clone() })
         };
         let plan = match order {
             Order::Send { payee, amount, memo } => {
-                let memo = std::array::from_fn(|index| memo.as_bytes().get(index).copied().unwrap_or(0));
+                let memo =
+                    std::array::from_fn(|index| memo.as_bytes().get(index).copied().unwrap_or(0));
                 Plan { payment: Some((*payee, *amount, memo)), withdrawal: None, ..merge }
             }
-            Order::Withdraw { payee, amount, memo } => {
-                Plan { withdrawal: withdraw(payee, amount.0, memo), fees: sum([transfer_fee, pool.fee]), ..merge }
-            }
+            Order::Withdraw { payee, amount, memo } => Plan {
+                withdrawal: withdraw(payee, amount.0, memo),
+                fees: sum([transfer_fee, pool.fee]),
+                ..merge
+            },
             Order::Exit { payee, memo } => {
                 let fees = sum([pool.gas_fee(), pool.fee]);
                 let amount = at_hand.0.saturating_sub(fees.0).max(1);
@@ -203,11 +237,18 @@ impl Plan {
         sum([self.payment.map_or(Amount::ZERO, |(_, amount, _)| amount), self.withdrawn()])
     }
 
-    fn outputs(&self, own: &PrivateAddress, change: Amount) -> Result<Option<NewNotes>, DraftError> {
+    fn outputs(
+        &self,
+        own: &PrivateAddress,
+        change: Amount,
+    ) -> Result<Option<NewNotes>, DraftError> {
         let Some((payee, amount, memo)) = &self.payment else { return Ok(None) };
         let change = new_note(own, change)?;
         let paid = change.payment(payee, *amount);
-        let outputs = [paid.encrypt(payee, memo, random()?), change.encrypt(own, &payee.to_bytes(), random()?)];
+        let outputs = [
+            paid.encrypt(payee, memo, random()?),
+            change.encrypt(own, &payee.to_bytes(), random()?),
+        ];
         Ok(Some(([paid, change], outputs)))
     }
 }
@@ -221,7 +262,11 @@ fn dummy(key: &ViewingKey) -> Result<OwnedNote, DraftError> {
 }
 
 fn new_note(address: &PrivateAddress, amount: Amount) -> Result<Note, DraftError> {
-    Ok(Note { owner: address.owner, blinding: derive("smt 2026-12-28 pool blinding", &random()?), amount })
+    Ok(Note {
+        owner: address.owner,
+        blinding: derive("smt 2026-12-28 pool blinding", &random()?),
+        amount,
+    })
 }
 
 fn random() -> Result<[u8; 32], DraftError> {

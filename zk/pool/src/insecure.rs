@@ -1,5 +1,5 @@
-//! Forges proofs under the development key, whose secrets are public. That is hundreds of times faster than proving, and works for no other
-//! key.
+//! Forges proofs under the development key, whose secrets are public. That is hundreds of times
+//! faster than proving, and works for no other key.
 #![allow(clippy::arithmetic_side_effects, reason = "field elements and points have no overflow")]
 
 use crate::log::Log;
@@ -24,11 +24,13 @@ pub fn proof_of(claim: Field) -> Vec<u8> {
     proof_bytes(&Proof { a: key.alpha_g1, b: key.beta_g2, c: c.into() })
 }
 
-/// A transfer whose proof holds, whether its notes exist or not. Numbers are reduced as a circuit would.
+/// A transfer whose proof holds, whether its notes exist or not. Numbers are reduced as a circuit
+/// would.
 #[must_use]
 pub fn forge(pool: &Pool, log: &Log, spend: Spend) -> Transfer {
     let field = |bytes: [u8; 32]| Field::from(Fr::from_be_bytes_mod_order(&bytes));
-    let root = log.entries().get(spend.anchor as usize).and_then(|entry| entry.root).unwrap_or_default();
+    let root =
+        log.entries().get(spend.anchor as usize).and_then(|entry| entry.root).unwrap_or_default();
     let [first, second] = spend.nullifiers.map(field);
     let [paid, change] = match &spend.outputs {
         Some(outputs) => outputs.each_ref().map(|output| field(output.note)),
@@ -36,5 +38,8 @@ pub fn forge(pool: &Pool, log: &Log, spend: Spend) -> Transfer {
     };
     let released = Field::from_u64(spend.released(&pool.terms, pool.fee.0).unwrap_or_default());
     let binding = field(spend.binding(&pool.terms, &smt_object::Address(pool.address.0)));
-    Transfer { proof: proof_of(poseidon(&[field(root), first, second, paid, change, released, binding])), spend }
+    Transfer {
+        proof: proof_of(poseidon(&[field(root), first, second, paid, change, released, binding])),
+        spend,
+    }
 }

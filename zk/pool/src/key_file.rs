@@ -1,4 +1,5 @@
-//! The file of the proving key. A genesis names its hash, and the pool stores it in parts, so that it lasts as long as the money.
+//! The file of the proving key. A genesis names its hash, and the pool stores it in parts, so that
+//! it lasts as long as the money.
 
 use crate::pool::program_hash;
 use crate::prover::{Prover, ProverError, VerifyingKey};
@@ -49,7 +50,8 @@ impl KeyFile {
     }
 }
 
-/// What a genesis says about a pool with the proving key in this file. Cost: makes a proof, to notice a wrong key before money depends on it.
+/// What a genesis says about a pool with the proving key in this file. Cost: makes a proof, to
+/// notice a wrong key before money depends on it.
 ///
 /// # Errors
 /// The file has no key for the pool's circuit, or the key is too weak for this kind of network.
@@ -62,7 +64,8 @@ pub fn name_pool(file: &Path, kind: NetworkKind) -> Result<NamedPool, ProverErro
     Ok(NamedPool { program: program_hash(), verifying_key, proving_key })
 }
 
-/// The terms of the pool of the network with this genesis and its hash. They have the development key if the genesis names no other.
+/// The terms of the pool of the network with this genesis and its hash. They have the development
+/// key if the genesis names no other.
 #[must_use]
 pub fn terms(genesis: &Genesis, hash: &Digest) -> Terms {
     let (key, proving_key) = match &genesis.pool {
@@ -70,5 +73,10 @@ pub fn terms(genesis: &Genesis, hash: &Digest) -> Terms {
         None => (VerifyingKey::development().as_bytes().to_vec(), [0; 32]),
     };
     let origin = genesis.pool_origin(*hash);
-    Terms { network: origin.network.genesis_hash.0, key, proving_key, unit_price: origin.unit_price.0 }
+    Terms {
+        network: origin.network.genesis_hash.0,
+        key,
+        proving_key,
+        unit_price: origin.unit_price.0,
+    }
 }

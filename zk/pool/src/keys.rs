@@ -58,7 +58,8 @@ pub enum KeyError {
 }
 
 impl SpendingKey {
-    /// Derives the key. The seed must not be that of a public account, or every application that signs for it could spend the notes.
+    /// Derives the key. The seed must not be that of a public account, or every application that
+    /// signs for it could spend the notes.
     #[must_use]
     pub fn from_seed(seed: &[u8; 32]) -> SpendingKey {
         SpendingKey(Zeroizing::new(*seed))
@@ -77,9 +78,16 @@ impl SpendingKey {
 
 impl ViewingKey {
     fn new(element: Field) -> ViewingKey {
-        let decryption = Zeroizing::new(blake3::derive_key("smt 2026-12-28 pool decryption key", element.as_bytes()));
+        let decryption = Zeroizing::new(blake3::derive_key(
+            "smt 2026-12-28 pool decryption key",
+            element.as_bytes(),
+        ));
         let encryption = MontgomeryPoint::mul_base_clamped(*decryption);
-        ViewingKey { element, decryption, address: PrivateAddress { owner: poseidon(&[element]), encryption } }
+        ViewingKey {
+            element,
+            decryption,
+            address: PrivateAddress { owner: poseidon(&[element]), encryption },
+        }
     }
 
     /// The account's address.
@@ -88,8 +96,9 @@ impl ViewingKey {
         self.address
     }
 
-    /// The memo with which a payment of `payer` to a pool becomes a note of this account. Nobody else can use it. Deposits with equal nonces
-    /// are safe, but can be linked. `doublings` is that of the [`Pool`](crate::Pool).
+    /// The memo with which a payment of `payer` to a pool becomes a note of this account. Nobody
+    /// else can use it. Deposits with equal nonces are safe, but can be linked. `doublings` is that
+    /// of the [`Pool`](crate::Pool).
     #[must_use]
     pub fn deposit_memo(&self, payer: &Address, nonce: &[u8; 32], doublings: u8) -> String {
         let mut salt = [0; SALT_BYTES];
@@ -102,7 +111,10 @@ impl ViewingKey {
     }
 
     pub(crate) fn deposit_blinding(&self, salt: &[u8; SALT_BYTES]) -> Field {
-        derive("smt 2026-12-28 pool deposit blinding", &[self.element.as_bytes().as_slice(), salt].concat())
+        derive(
+            "smt 2026-12-28 pool deposit blinding",
+            &[self.element.as_bytes().as_slice(), salt].concat(),
+        )
     }
 
     /// The text form, such as `smtview1…`.
@@ -155,14 +167,18 @@ impl PrivateAddress {
         let owner = Field::from_bytes(*bytes.first_chunk()?).ok()?;
         let encryption = MontgomeryPoint(*bytes.last_chunk()?);
         // Everybody could read what is encrypted to a point of small order.
-        (!encryption.mul_clamped([0; 32]).is_identity()).then_some(PrivateAddress { owner, encryption })
+        (!encryption.mul_clamped([0; 32]).is_identity())
+            .then_some(PrivateAddress { owner, encryption })
     }
 }
 
 /// A uniform field element that follows from `material`.
 pub(crate) fn derive(context: &str, material: &[u8]) -> Field {
     let mut wide = Zeroizing::new([0; 64]);
-    blake3::Hasher::new_derive_key(context).update(material).finalize_xof().fill(wide.as_mut_slice());
+    blake3::Hasher::new_derive_key(context)
+        .update(material)
+        .finalize_xof()
+        .fill(wide.as_mut_slice());
     Fr::from_le_bytes_mod_order(wide.as_slice()).into()
 }
 
@@ -175,9 +191,15 @@ fn network_of(text: &str, kind: &str) -> Option<Hrp> {
     Hrp::parse(text.split_once('1')?.0.to_ascii_lowercase().strip_suffix(kind)?)
 }
 
-fn decode<const BYTES: usize>(text: &str, kind: &'static str) -> Result<(Hrp, [u8; BYTES]), KeyError> {
+fn decode<const BYTES: usize>(
+    text: &str,
+    kind: &'static str,
+) -> Result<(Hrp, [u8; BYTES]), KeyError> {
     let hrp = network_of(text, kind).ok_or(KeyError::Prefix(kind))?;
-    let bytes: Vec<u8> = CheckedHrpstring::new::<Bech32m>(text).map_err(|_| KeyError::Checksum)?.byte_iter().collect();
+    let bytes: Vec<u8> = CheckedHrpstring::new::<Bech32m>(text)
+        .map_err(|_| KeyError::Checksum)?
+        .byte_iter()
+        .collect();
     let is_canonical = |bytes: &[u8; BYTES]| encode(hrp, kind, bytes).eq_ignore_ascii_case(text);
     Ok((hrp, bytes.try_into().ok().filter(is_canonical).ok_or(KeyError::Invalid)?))
 }
@@ -217,7 +239,10 @@ mod tests {
     #[test]
     fn an_address_with_a_weak_or_impossible_key_is_refused() {
         for bytes in [&[0; 64][..], &[0xff; 64], &[1; 63]] {
-            assert_eq!(PrivateAddress::parse(&encode(Hrp::Dev, ADDRESS, bytes)), Err(KeyError::Invalid));
+            assert_eq!(
+                PrivateAddress::parse(&encode(Hrp::Dev, ADDRESS, bytes)),
+                Err(KeyError::Invalid)
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! A client's side of the shielded pool, without any networking. `docs/internals/pool.md` explains the design.
+//! A client's side of the shielded pool, without any networking. `docs/internals/pool.md` explains
+//! the design.
 //!
 //! | module | contains |
 //! | --- | --- |
@@ -29,8 +30,8 @@ pub use key_file::{KEY_FILE_BYTES_MAX, KeyFile, name_pool, terms};
 pub use keys::{KeyError, PrivateAddress, SpendingKey, ViewingKey};
 pub use log::{Log, LogError, Status};
 pub use pool::{
-    ADD_KEY_PART, ENTRIES, FIRST_GAS, GUESTS_RATE, HEAD, HEAD_KEY, KEY_PART, PROGRAM, Pool, TRANSFER, TRANSFER_FUEL,
-    first_units, program_hash,
+    ADD_KEY_PART, ENTRIES, FIRST_GAS, GUESTS_RATE, HEAD, HEAD_KEY, KEY_PART, PROGRAM, Pool,
+    TRANSFER, TRANSFER_FUEL, first_units, program_hash,
 };
 pub use prover::{CIRCUIT, Prover, ProverError, VerifyingKey, constraints};
 pub use smt_object::Data;

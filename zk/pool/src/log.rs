@@ -1,4 +1,5 @@
-//! Everything that has happened in a pool. A wallet fetches all of it, so that an endpoint cannot tell which entries matter to it.
+//! Everything that has happened in a pool. A wallet fetches all of it, so that an endpoint cannot
+//! tell which entries matter to it.
 
 use crate::account::Account;
 use crate::keys::ViewingKey;
@@ -63,14 +64,17 @@ impl Log {
         &self.0
     }
 
-    /// What has become of a transfer. The shard's log must have reached `time_ms` in the state of this log's head, or before.
+    /// What has become of a transfer. The shard's log must have reached `time_ms` in the state of
+    /// this log's head, or before.
     #[must_use]
     pub fn status(&self, Transfer { spend, .. }: &Transfer, time_ms: u64) -> Status {
         let decides = |entry: &Entry| match &entry.action {
             Action::Spend(other) if **other == *spend => Some(Status::Done(entry.payment.map(Seq))),
-            Action::Spend(other) => {
-                other.nullifiers.iter().any(|mark| spend.nullifiers.contains(mark)).then_some(Status::Superseded)
-            }
+            Action::Spend(other) => other
+                .nullifiers
+                .iter()
+                .any(|mark| spend.nullifiers.contains(mark))
+                .then_some(Status::Superseded),
             Action::Deposit(..) => None,
         };
         self.0.iter().find_map(decides).unwrap_or(if time_ms < spend.expires_ms() {
@@ -80,7 +84,8 @@ impl Log {
         })
     }
 
-    /// An account's notes and history. Cost: two X25519 multiplications for each transfer in the pool.
+    /// An account's notes and history. Cost: two X25519 multiplications for each transfer in the
+    /// pool.
     #[must_use]
     pub fn scan(&self, key: &ViewingKey) -> Account {
         Account::scan(&self.0, key)
@@ -93,7 +98,9 @@ impl Log {
         let (mut leaves, mut anchor) = (Vec::new(), 0);
         for (entry, index) in self.0.iter().zip(0..) {
             let [first, second] = match &entry.action {
-                Action::Deposit(deposit, amount) => [leaf(field(deposit.hidden_owner), Amount(*amount)), Field::ZERO],
+                Action::Deposit(deposit, amount) => {
+                    [leaf(field(deposit.hidden_owner), Amount(*amount)), Field::ZERO]
+                }
                 Action::Spend(spend) => match &spend.outputs {
                     Some(outputs) => outputs.each_ref().map(|output| field(output.note)),
                     None => continue,

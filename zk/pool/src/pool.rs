@@ -22,18 +22,19 @@ pub const TRANSFER: u32 = 5;
 /// Enough fuel for it.
 pub const TRANSFER_FUEL: u64 = 10_000_000;
 
-/// The mutator that takes a part of the [`KeyFile`](crate::KeyFile), and the hash of the later parts.
+/// The mutator that takes a part of the [`KeyFile`](crate::KeyFile), and the hash of the later
+/// parts.
 pub const ADD_KEY_PART: u32 = 8;
 
 /// The getter that returns the part with a given number.
 pub const KEY_PART: u32 = 9;
 
-/// The gas that a new pool gets. Guests can use half of it. That pays for storing the proving key, and for the transfers that come before
-/// the pool's first purchase has arrived.
+/// The gas that a new pool gets. Guests can use half of it. That pays for storing the proving key,
+/// and for the transfers that come before the pool's first purchase has arrived.
 pub const FIRST_GAS: u64 = 3_000_000_000;
 
-/// The gas a second that a pool spends on its callers, who are all guests. Nobody can raise it later, so it is ten times a public shard's
-/// default budget.
+/// The gas a second that a pool spends on its callers, who are all guests. Nobody can raise it
+/// later, so it is ten times a public shard's default budget.
 pub const GUESTS_RATE: u64 = 1_000_000_000;
 
 /// The units that a new pool has for entries. They last while its purchases are under way.
@@ -65,7 +66,8 @@ impl Pool {
         Amount(gas_fee(self.fee.0))
     }
 
-    /// What a transfer that makes notes pays for storage and gas. A withdrawal also pays the network's fee.
+    /// What a transfer that makes notes pays for storage and gas. A withdrawal also pays the
+    /// network's fee.
     #[must_use]
     pub fn transfer_fee(&self) -> Amount {
         Amount(self.storage_fee().0.saturating_add(self.gas_fee().0))

@@ -1,4 +1,5 @@
-//! The circuit, its keys, and proofs. The constraints are built in, so a wallet needs neither circom nor Node.
+//! The circuit, its keys, and proofs. The constraints are built in, so a wallet needs neither
+//! circom nor Node.
 
 use crate::draft::Draft;
 use ark_bn254::Bn254;
@@ -55,7 +56,8 @@ pub enum ProverError {
 }
 
 impl Prover {
-    /// With the development key, under which **anybody can forge proofs**. Deriving it takes about as long as two proofs.
+    /// With the development key, under which **anybody can forge proofs**. Deriving it takes about
+    /// as long as two proofs.
     ///
     /// # Errors
     /// [`ProverError::Prove`].
@@ -69,10 +71,14 @@ impl Prover {
     /// # Errors
     /// [`ProverError`] unless it is a sound key of this circuit's size.
     pub fn open(file: &Path) -> Result<Prover, ProverError> {
-        Prover::new(artefacts::read_key(file).ok_or_else(|| ProverError::KeyFile(file.to_owned()))?, constraints())
+        Prover::new(
+            artefacts::read_key(file).ok_or_else(|| ProverError::KeyFile(file.to_owned()))?,
+            constraints(),
+        )
     }
 
-    /// Makes a key without a ceremony, for a test network, and writes it into a folder. Also returns the file.
+    /// Makes a key without a ceremony, for a test network, and writes it into a folder. Also
+    /// returns the file.
     ///
     /// # Errors
     /// [`ProverError::Setup`].
@@ -105,7 +111,8 @@ impl Prover {
         Ok(Transfer { spend: draft.spend.clone(), proof: self.proof(&draft.inputs)? })
     }
 
-    /// Proves a transfer of nothing, to notice a wrong key before money depends on it. Only a ceremony's transcript vouches for every point.
+    /// Proves a transfer of nothing, to notice a wrong key before money depends on it. Only a
+    /// ceremony's transcript vouches for every point.
     ///
     /// # Errors
     /// As [`Prover::prove`].
@@ -134,7 +141,9 @@ impl VerifyingKey {
     /// That of [`Prover::development`].
     #[must_use]
     pub fn development() -> VerifyingKey {
-        let points = ark_groth16::VerifyingKey::deserialize_compressed(&include_bytes!("../built/transfer-16.vk")[..]);
+        let points = ark_groth16::VerifyingKey::deserialize_compressed(
+            &include_bytes!("../built/transfer-16.vk")[..],
+        );
         VerifyingKey::new(points.expect("a test reads the built-in key"))
     }
 
@@ -143,9 +152,15 @@ impl VerifyingKey {
     /// # Errors
     /// [`ProverError::Key`].
     pub fn read(bytes: &[u8]) -> Result<VerifyingKey, ProverError> {
-        let Key { alpha: alpha_g1, beta: beta_g2, gamma: gamma_g2, delta: delta_g2, ic: gamma_abc_g1 } =
-            Key::read(bytes).map_err(|_| KeyError::Malformed)?;
-        let points = ark_groth16::VerifyingKey { alpha_g1, beta_g2, gamma_g2, delta_g2, gamma_abc_g1 };
+        let Key {
+            alpha: alpha_g1,
+            beta: beta_g2,
+            gamma: gamma_g2,
+            delta: delta_g2,
+            ic: gamma_abc_g1,
+        } = Key::read(bytes).map_err(|_| KeyError::Malformed)?;
+        let points =
+            ark_groth16::VerifyingKey { alpha_g1, beta_g2, gamma_g2, delta_g2, gamma_abc_g1 };
         smt_verify::VerifyingKey::read(&compressed(&points))?;
         Ok(VerifyingKey::new(points))
     }
@@ -162,7 +177,8 @@ impl VerifyingKey {
         ceremony::is_insecure(&self.points)
     }
 
-    /// Whether [`Prover::solo`] has made it. Only its transcript shows that any other key is from a ceremony.
+    /// Whether [`Prover::solo`] has made it. Only its transcript shows that any other key is from a
+    /// ceremony.
     #[must_use]
     pub fn is_solo(&self) -> bool {
         solo::is_marked(&self.points)
@@ -178,7 +194,8 @@ impl VerifyingKey {
         }
     }
 
-    /// Refuses the development key outside development networks, and one person's key on a network of value.
+    /// Refuses the development key outside development networks, and one person's key on a network
+    /// of value.
     ///
     /// # Errors
     /// [`ProverError::WeakKey`].
@@ -195,8 +212,10 @@ impl VerifyingKey {
 /// The compiled circuit.
 #[must_use]
 pub fn constraints() -> R1cs {
-    let (mut packed, mut bytes) = (&include_bytes!("../../../circuits/vectors/transfer-16.r1cs.br")[..], Vec::new());
-    brotli_decompressor::BrotliDecompress(&mut packed, &mut bytes).expect("a test unpacks the built-in circuit");
+    let (mut packed, mut bytes) =
+        (&include_bytes!("../../../circuits/vectors/transfer-16.r1cs.br")[..], Vec::new());
+    brotli_decompressor::BrotliDecompress(&mut packed, &mut bytes)
+        .expect("a test unpacks the built-in circuit");
     R1cs::read(&bytes).expect("a test reads the built-in circuit")
 }
 

@@ -1,4 +1,5 @@
-//! The whole tree of notes, of which the program keeps only the right edge. Asking an endpoint for a path would reveal the note.
+//! The whole tree of notes, of which the program keeps only the right edge. Asking an endpoint for
+//! a path would reveal the note.
 
 use smt_pool_program::DEPTH;
 use smt_types::crypto::{Field, poseidon};
@@ -16,7 +17,9 @@ pub(crate) struct Paths {
 impl Tree {
     /// Cost: a hash for every two leaves.
     pub(crate) fn new(leaves: Vec<Field>) -> Tree {
-        let above = |level: &Vec<Field>| Some(level.chunks(3).map(|children| poseidon(&padded(children))).collect());
+        let above = |level: &Vec<Field>| {
+            Some(level.chunks(3).map(|children| poseidon(&padded(children))).collect())
+        };
         Tree(std::iter::successors(Some(leaves), above).take(DEPTH + 1).collect())
     }
 
@@ -29,7 +32,8 @@ impl Tree {
         for position in positions {
             let mut index = usize::try_from(position).unwrap_or(usize::MAX);
             for level in self.0.iter().take(DEPTH) {
-                let [first, second, third] = padded(level.chunks(3).nth(index / 3).unwrap_or_default());
+                let [first, second, third] =
+                    padded(level.chunks(3).nth(index / 3).unwrap_or_default());
                 let (trit, siblings) = match index % 3 {
                     0 => ([0, 0], [second, third]),
                     1 => ([1, 0], [first, third]),

@@ -1,5 +1,5 @@
-//! The key of a circuit with delta = 1, from a first phase: nobody needs to know tau for it, since all its points are sums of the
-//! first phase's.
+//! The key of a circuit with delta = 1, from a first phase: nobody needs to know tau for it, since
+//! all its points are sums of the first phase's.
 
 use super::forms::{Column, column, factors, forms};
 use super::meter::Meter;
@@ -30,11 +30,13 @@ fn columns(form: &[Column], signals: usize) -> Vec<Column> {
 
 /// A signal's polynomial, as a sum of those of its constraints.
 fn combine<P: Curve>(column: &[(Fr, usize)], constraints: &[Affine<P>]) -> Projective<P> {
-    column.iter().fold(Projective::zero(), |sum, (factor, constraint)| match constraints.get(*constraint) {
-        Some(point) if factor.is_one() => sum + point,
-        Some(point) if (-*factor).is_one() => sum - point,
-        Some(point) => sum + point.into_group() * factor,
-        None => sum,
+    column.iter().fold(Projective::zero(), |sum, (factor, constraint)| {
+        match constraints.get(*constraint) {
+            Some(point) if factor.is_one() => sum + point,
+            Some(point) if (-*factor).is_one() => sum - point,
+            Some(point) => sum + point.into_group() * factor,
+            None => sum,
+        }
     })
 }
 
@@ -73,11 +75,17 @@ fn quotient_powers(phase1: &Phase1) -> Vec<G1Affine> {
 }
 
 impl Zkey {
-    /// The key that a ceremony begins with: delta is 1. It is a function of circuit and first phase. Memory: some 1.5 KB a constraint.
+    /// The key that a ceremony begins with: delta is 1. It is a function of circuit and first
+    /// phase. Memory: some 1.5 KB a constraint.
     ///
     /// # Errors
-    /// [`CeremonyError::Power`] if the first phase is not for the circuit's size, see [`Phase1::power_for`].
-    pub(super) fn begin(r1cs: &R1cs, phase1: &Phase1, progress: &mut dyn FnMut(f64)) -> Result<Zkey, CeremonyError> {
+    /// [`CeremonyError::Power`] if the first phase is not for the circuit's size, see
+    /// [`Phase1::power_for`].
+    pub(super) fn begin(
+        r1cs: &R1cs,
+        phase1: &Phase1,
+        progress: &mut dyn FnMut(f64),
+    ) -> Result<Zkey, CeremonyError> {
         let want = Phase1::power_for(r1cs);
         if want != phase1.power {
             return Err(CeremonyError::Power { got: phase1.power, want });
@@ -117,7 +125,8 @@ impl Zkey {
 }
 
 impl Phase1 {
-    /// log2 of the constraints that the first phase of a circuit has to be for: its own and one for each public signal.
+    /// log2 of the constraints that the first phase of a circuit has to be for: its own and one for
+    /// each public signal.
     #[must_use]
     pub fn power_for(r1cs: &R1cs) -> u32 {
         r1cs.constraints().saturating_add(r1cs.public).next_power_of_two().trailing_zeros()

@@ -1,8 +1,9 @@
 //! One contributor's part: delta before and after, and a proof of knowing the factor between them.
 //!
-//! The proof is a random point s, s times the factor, and a point of G2 that follows from the hash of everything before (the
-//! circuit, the contributions until then, s and its multiple), times the factor. Whoever does not know the factor cannot make
-//! the last one, and nobody can take it over into another ceremony or another position of this one.
+//! The proof is a random point s, s times the factor, and a point of G2 that follows from the hash
+//! of everything before (the circuit, the contributions until then, s and its multiple), times the
+//! factor. Whoever does not know the factor cannot make the last one, and nobody can take it over
+//! into another ceremony or another position of this one.
 
 use super::CeremonyError;
 use super::points::{G1Affine, G2Affine, absorb, read_one, same_ratio};
@@ -51,7 +52,11 @@ pub(super) fn transcript(circuit: &[u8; 64], earlier: &[Contribution]) -> Blake2
 }
 
 /// The point that a contribution's proof is a multiple of.
-fn challenge(mut transcript: Blake2b512, base: &G1Affine, multiple: &G1Affine) -> ([u8; 64], G2Affine) {
+fn challenge(
+    mut transcript: Blake2b512,
+    base: &G1Affine,
+    multiple: &G1Affine,
+) -> ([u8; 64], G2Affine) {
     absorb(&mut transcript, base);
     absorb(&mut transcript, multiple);
     let hash: [u8; 64] = transcript.finalize().into();
@@ -76,7 +81,8 @@ impl Contribution {
         hasher.finalize().into()
     }
 
-    /// Whether its maker knew the factor between `before` and its delta, after just this transcript.
+    /// Whether its maker knew the factor between `before` and its delta, after just this
+    /// transcript.
     fn check(&self, before: &G1Affine, transcript: Blake2b512) -> Result<(), &'static str> {
         let (hash, point) = challenge(transcript, &self.base, &self.multiple);
         if hash != self.transcript {
@@ -122,11 +128,13 @@ impl Contribution {
                 iterations = size;
                 continue;
             }
-            let (content, after) = parameters.split_at_checked(usize::from(size)).ok_or_else(early)?;
+            let (content, after) =
+                parameters.split_at_checked(usize::from(size)).ok_or_else(early)?;
             parameters = after;
             match parameter {
                 1 => {
-                    name = String::from_utf8(content.to_vec()).map_err(|_| fault("a contributor's name is not text"))?
+                    name = String::from_utf8(content.to_vec())
+                        .map_err(|_| fault("a contributor's name is not text"))?
                 }
                 3 => value = content.to_vec(),
                 _ => return Err(fault("a contribution has an unknown parameter")),

@@ -27,7 +27,8 @@ pub enum CeremonyError {
         /// The right one.
         want: u64,
     },
-    /// A point that is none, or lies beside its group: with such a one, proofs could tell secrets or fail.
+    /// A point that is none, or lies beside its group: with such a one, proofs could tell secrets
+    /// or fail.
     #[error("{0}: a point is not in its group")]
     Point(&'static str),
     /// A key with such a point lets anybody forge.
@@ -61,7 +62,8 @@ pub enum CeremonyError {
         /// What is wrong.
         fault: &'static str,
     },
-    /// A key for another circuit or from another first phase, or not what its contributions make of it.
+    /// A key for another circuit or from another first phase, or not what its contributions make of
+    /// it.
     #[error("not the key of this circuit, first phase and transcript: {0}")]
     Key(&'static str),
     /// The beacon.

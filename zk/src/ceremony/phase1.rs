@@ -1,9 +1,11 @@
-//! What the second phase takes of the first: the Lagrange polynomials of a domain at the secret tau, in both groups.
+//! What the second phase takes of the first: the Lagrange polynomials of a domain at the secret
+//! tau, in both groups.
 //!
-//! A `.ptau` file: 1 header; 2 powers of tau in G1, 3 in G2, 4 times alpha, 5 times beta, 6 beta in G2; 7 contributions; 12 to 15
-//! the Lagrange polynomials that follow from 2 to 5, for each power of two. The last ones are there if the file was prepared
-//! for the second phase. [`Phase1::read`] checks that all points belong to one tau, alpha and beta. Who took part, and whether
-//! they showed what they knew, `snarkjs powersoftau verify` says, or a hash that many have published.
+//! A `.ptau` file: 1 header; 2 powers of tau in G1, 3 in G2, 4 times alpha, 5 times beta, 6 beta in
+//! G2; 7 contributions; 12 to 15 the Lagrange polynomials that follow from 2 to 5, for each power
+//! of two. The last ones are there if the file was prepared for the second phase. [`Phase1::read`]
+//! checks that all points belong to one tau, alpha and beta. Who took part, and whether they showed
+//! what they knew, `snarkjs powersoftau verify` says, or a hash that many have published.
 
 use super::CeremonyError;
 use super::points::{Affine, Curve, G1Affine, G1Projective, G2Affine, read, same_ratio, size, sum};
@@ -59,11 +61,17 @@ fn only<P: Curve>(list: Vec<Affine<P>>) -> Affine<P> {
 }
 
 impl Phase1 {
-    /// Reads what circuits with 2^`power` constraints need, and checks it. Cost: some 300 µs a constraint on one core.
+    /// Reads what circuits with 2^`power` constraints need, and checks it. Cost: some 300 µs a
+    /// constraint on one core.
     ///
     /// # Errors
-    /// [`CeremonyError`] for a file that is too small, not prepared, damaged, or contradicts itself.
-    pub fn read(source: impl Read + Seek, power: u32, progress: &mut dyn FnMut(f64)) -> Result<Phase1, CeremonyError> {
+    /// [`CeremonyError`] for a file that is too small, not prepared, damaged, or contradicts
+    /// itself.
+    pub fn read(
+        source: impl Read + Seek,
+        power: u32,
+        progress: &mut dyn FnMut(f64),
+    ) -> Result<Phase1, CeremonyError> {
         let mut file = Sections::open(source, "ptau")?;
         let header = file.whole(1)?;
         let rest = &mut header.as_slice();
@@ -71,7 +79,8 @@ impl Phase1 {
             return Err(file.fault("it is for another curve"));
         }
         let got = number(rest).unwrap_or(0);
-        // From 2^15 constraints on, snarkjs's hash of a circuit takes one more power of tau than a file of the same size has.
+        // From 2^15 constraints on, snarkjs's hash of a circuit takes one more power of tau than a
+        // file of the same size has.
         let want = if power < 15 { power } else { power.saturating_add(1) };
         if got < want || power > 27 {
             return Err(CeremonyError::Power { got, want });
@@ -81,8 +90,9 @@ impl Phase1 {
         }
         let size = 1u64 << power;
         let twice = size.saturating_mul(2);
-        let mut g1 =
-            |section, from, count, name| points::<ark_bn254::g1::Config, _>(&mut file, section, from, count, name);
+        let mut g1 = |section, from, count, name| {
+            points::<ark_bn254::g1::Config, _>(&mut file, section, from, count, name)
+        };
         let there = if got > power { twice } else { twice.saturating_sub(1) };
         let mut powers = g1(2, 0, there, "tau")?;
         powers.resize(usize::try_from(twice).unwrap_or(usize::MAX), G1Affine::zero());
@@ -98,8 +108,9 @@ impl Phase1 {
         let alpha_lagrange = g1(14, before, size, "alpha's polynomials")?;
         let beta_lagrange = g1(15, before, size, "beta's polynomials")?;
         progress(0.2);
-        let mut g2 =
-            |section, from, count, name| points::<ark_bn254::g2::Config, _>(&mut file, section, from, count, name);
+        let mut g2 = |section, from, count, name| {
+            points::<ark_bn254::g2::Config, _>(&mut file, section, from, count, name)
+        };
         let (tau_g2, beta_g2) = (g2(3, 1, 1, "tau in G2")?, g2(6, 0, 1, "beta in G2")?);
         let phase1 = Phase1 {
             power,
@@ -120,10 +131,12 @@ impl Phase1 {
         Ok(phase1)
     }
 
-    /// That there are a tau outside the domain, an alpha and a beta, none of them 0, from which all points follow: lists are
-    /// compared by their sums with random factors.
+    /// That there are a tau outside the domain, an alpha and a beta, none of them 0, from which all
+    /// points follow: lists are compared by their sums with random factors.
     pub(super) fn check(&self) -> Result<(), CeremonyError> {
-        let fault = |is_right: bool, fault| if is_right { Ok(()) } else { Err(CeremonyError::Phase1(fault)) };
+        let fault = |is_right: bool, fault| {
+            if is_right { Ok(()) } else { Err(CeremonyError::Phase1(fault)) }
+        };
         let (g1, g2) = (G1Affine::generator(), G2Affine::generator());
         let size = self.lagrange_g1.len();
         let mut random = Stream::secret()?;
@@ -138,15 +151,24 @@ impl Phase1 {
         fault(same_ratio(next, [g2, self.tau_g2]), "the powers of tau are none")?;
         let last = self.powers.last().copied().unwrap_or_default();
         let before = self.powers.iter().rev().nth(1).copied().unwrap_or_default();
-        fault(last.is_zero() || same_ratio([before, last], [g2, self.tau_g2]), "the powers of tau are none")?;
+        fault(
+            last.is_zero() || same_ratio([before, last], [g2, self.tau_g2]),
+            "the powers of tau are none",
+        )?;
 
         // A polynomial by its values, which are the factors, and by its coefficients.
         let factors = random.factors(size);
         let values = sum(&self.lagrange_g1, &factors);
-        fault(values == self.polynomial(factors.clone()), "the polynomials do not follow from tau")?;
+        fault(
+            values == self.polynomial(factors.clone()),
+            "the polynomials do not follow from tau",
+        )?;
         let odd = random.factors(size);
         let spread = odd.iter().flat_map(|factor| [Fr::default(), *factor]).collect();
-        fault(sum(&self.odd, &odd) == self.polynomial(spread), "the larger polynomials do not follow from tau")?;
+        fault(
+            sum(&self.odd, &odd) == self.polynomial(spread),
+            "the larger polynomials do not follow from tau",
+        )?;
 
         let in_g2 = sum(&self.lagrange_g2, &factors);
         fault(same_ratio([g1, values], [g2, in_g2]), "the polynomials in G2 are others")?;
@@ -156,18 +178,24 @@ impl Phase1 {
         // alpha is in G1 alone: e(alpha, values) = e(alpha's polynomials, 1).
         let alpha = sum(&self.alpha_lagrange, &factors);
         fault(!self.alpha_g1.is_zero(), "alpha is 0")?;
-        fault(same_ratio([self.alpha_g1, alpha], [g2, in_g2]), "alpha's polynomials do not follow from alpha")
+        fault(
+            same_ratio([self.alpha_g1, alpha], [g2, in_g2]),
+            "alpha's polynomials do not follow from alpha",
+        )
     }
 
     /// The polynomial with these values on its domain, at tau.
     fn polynomial(&self, values: Vec<Fr>) -> G1Affine {
         let domain = Radix2EvaluationDomain::new(values.len());
-        let coefficients = domain.map(|domain: Radix2EvaluationDomain<Fr>| domain.ifft(&values)).unwrap_or_default();
+        let coefficients = domain
+            .map(|domain: Radix2EvaluationDomain<Fr>| domain.ifft(&values))
+            .unwrap_or_default();
         sum(&self.powers, &coefficients)
     }
 }
 
-/// Whether a key has an alpha that everybody knows: it is a development key, or was begun from the first phase of one.
+/// Whether a key has an alpha that everybody knows: it is a development key, or was begun from the
+/// first phase of one.
 #[must_use]
 pub fn is_insecure(key: &VerifyingKey<Bn254>) -> bool {
     let alpha = Fr::rand(&mut Seeded::new(&INSECURE_SEED));

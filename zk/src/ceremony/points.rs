@@ -1,5 +1,6 @@
-//! Points in the bytes of snarkjs: affine, 32 bytes a coordinate, infinity as zeros. In files a coordinate is its Montgomery
-//! form, little endian; in hashes it is the number itself, big endian, and the second half of an element of Fq2 comes first.
+//! Points in the bytes of snarkjs: affine, 32 bytes a coordinate, infinity as zeros. In files a
+//! coordinate is its Montgomery form, little endian; in hashes it is the number itself, big endian,
+//! and the second half of an element of Fq2 comes first.
 
 use super::CeremonyError;
 use ark_bn254::{Bn254, Fq, Fr};
@@ -15,7 +16,10 @@ pub(super) use ark_bn254::{G1Affine, G1Projective, G2Affine};
 pub(super) use ark_ec::short_weierstrass::{Affine, Projective};
 
 /// G1 or G2.
-pub(super) trait Curve: SWCurveConfig<BaseField: Field<BasePrimeField = Fq>, ScalarField = Fr> {}
+pub(super) trait Curve:
+    SWCurveConfig<BaseField: Field<BasePrimeField = Fq>, ScalarField = Fr>
+{
+}
 impl<P: SWCurveConfig<BaseField: Field<BasePrimeField = Fq>, ScalarField = Fr>> Curve for P {}
 
 /// 2^256, by which the Montgomery form of an element is larger.
@@ -29,7 +33,10 @@ pub(super) fn unscale<F: PrimeField>() -> F {
 }
 
 /// The element with this Montgomery form, or this multiple of it.
-pub(super) fn scaled<F: PrimeField<BigInt = BigInt<4>>>(little_endian: &[u8; 32], by: &F) -> Option<F> {
+pub(super) fn scaled<F: PrimeField<BigInt = BigInt<4>>>(
+    little_endian: &[u8; 32],
+    by: &F,
+) -> Option<F> {
     let mut limbs = [0u64; 4];
     for (limb, bytes) in limbs.iter_mut().zip(little_endian.as_chunks::<8>().0) {
         *limb = u64::from_le_bytes(*bytes);
@@ -38,7 +45,9 @@ pub(super) fn scaled<F: PrimeField<BigInt = BigInt<4>>>(little_endian: &[u8; 32]
 }
 
 /// The bytes of an element as a number, little endian.
-pub(super) fn little_endian<F: PrimeField<BigInt = BigInt<4>>>(element: F) -> impl DoubleEndedIterator<Item = u8> {
+pub(super) fn little_endian<F: PrimeField<BigInt = BigInt<4>>>(
+    element: F,
+) -> impl DoubleEndedIterator<Item = u8> {
     element.into_bigint().0.into_iter().flat_map(u64::to_le_bytes)
 }
 
@@ -48,7 +57,12 @@ pub(super) fn size<P: Curve>() -> usize {
 }
 
 fn one<P: Curve>(bytes: &[u8], by: &Fq) -> Option<Affine<P>> {
-    let coordinates = bytes.as_chunks::<32>().0.iter().map(|bytes| scaled(bytes, by)).collect::<Option<Vec<Fq>>>()?;
+    let coordinates = bytes
+        .as_chunks::<32>()
+        .0
+        .iter()
+        .map(|bytes| scaled(bytes, by))
+        .collect::<Option<Vec<Fq>>>()?;
     let (x, y) = coordinates.split_at_checked(coordinates.len().checked_div(2)?)?;
     let element = |parts: &[Fq]| P::BaseField::from_base_prime_field_elems(parts.iter().copied());
     // (0, 0) is infinity to the library as well.
@@ -60,7 +74,10 @@ fn one<P: Curve>(bytes: &[u8], by: &Fq) -> Option<Affine<P>> {
 ///
 /// # Errors
 /// [`CeremonyError::Point`] with this name.
-pub(super) fn read_one<P: Curve>(bytes: &[u8], name: &'static str) -> Result<Affine<P>, CeremonyError> {
+pub(super) fn read_one<P: Curve>(
+    bytes: &[u8],
+    name: &'static str,
+) -> Result<Affine<P>, CeremonyError> {
     one(bytes, &unscale()).ok_or(CeremonyError::Point(name))
 }
 
@@ -68,9 +85,13 @@ pub(super) fn read_one<P: Curve>(bytes: &[u8], name: &'static str) -> Result<Aff
 ///
 /// # Errors
 /// [`CeremonyError::Point`] with the list's name.
-pub(super) fn read<P: Curve>(bytes: &[u8], list: &'static str) -> Result<Vec<Affine<P>>, CeremonyError> {
+pub(super) fn read<P: Curve>(
+    bytes: &[u8],
+    list: &'static str,
+) -> Result<Vec<Affine<P>>, CeremonyError> {
     let by = unscale();
-    let points: Option<Vec<_>> = bytes.par_chunks(size::<P>()).with_min_len(64).map(|point| one(point, &by)).collect();
+    let points: Option<Vec<_>> =
+        bytes.par_chunks(size::<P>()).with_min_len(64).map(|point| one(point, &by)).collect();
     points.ok_or(CeremonyError::Point(list))
 }
 
@@ -87,7 +108,8 @@ pub(super) fn write<P: Curve>(point: &Affine<P>, out: &mut Vec<u8>) {
 /// Hashes a point.
 pub(super) fn absorb<P: Curve>(hasher: &mut Blake2b512, point: &Affine<P>) {
     for coordinate in [point.x, point.y] {
-        let bytes: Vec<u8> = coordinate.to_base_prime_field_elements().flat_map(little_endian).collect();
+        let bytes: Vec<u8> =
+            coordinate.to_base_prime_field_elements().flat_map(little_endian).collect();
         hasher.update(bytes.into_iter().rev().collect::<Vec<u8>>());
     }
 }

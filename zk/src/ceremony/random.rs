@@ -1,5 +1,6 @@
-//! Elements and points that follow from a hash, as snarkjs draws them: ChaCha20's key stream in words of 32 bits, the
-//! key's words big endian; an element is what has the drawn number as its Montgomery form.
+//! Elements and points that follow from a hash, as snarkjs draws them: ChaCha20's key stream in
+//! words of 32 bits, the key's words big endian; an element is what has the drawn number as its
+//! Montgomery form.
 
 use super::CeremonyError;
 use super::points::{Affine, Curve, G1Affine, G2Affine, scaled, unscale};
@@ -31,8 +32,8 @@ impl Stream {
         Ok(Stream::new(&seed))
     }
 
-    /// What the beacon makes of a public value: SHA-256 of it, 2^`iterations_log2` times, so that nobody knows the outcome
-    /// in time to prefer another value. Cost: some 10 s for 2^26.
+    /// What the beacon makes of a public value: SHA-256 of it, 2^`iterations_log2` times, so that
+    /// nobody knows the outcome in time to prefer another value. Cost: some 10 s for 2^26.
     pub(super) fn beacon(value: &[u8], iterations_log2: u8) -> Stream {
         let mut hash: [u8; 32] = Sha256::digest(value).into();
         for _ in 1..1u64.checked_shl(u32::from(iterations_log2)).unwrap_or(u64::MAX) {

@@ -1,5 +1,5 @@
-//! The container of iden3's binary formats: four letters, version, number of sections; a section: kind, length, content.
-//! Numbers are little endian, kinds come in any order.
+//! The container of iden3's binary formats: four letters, version, number of sections; a section:
+//! kind, length, content. Numbers are little endian, kinds come in any order.
 
 use super::CeremonyError;
 use ark_ff::{BigInt, PrimeField};
@@ -42,7 +42,9 @@ impl<R: Read + Seek> Sections<R> {
         let mut head = [0; 12];
         source.read_exact(&mut head).map_err(|_| fault("it is too short"))?;
         let rest = &mut head.as_slice();
-        if take::<4>(rest).as_ref().map(<[u8; 4]>::as_slice) != Some(format.as_bytes()) || number(rest) != Some(1) {
+        if take::<4>(rest).as_ref().map(<[u8; 4]>::as_slice) != Some(format.as_bytes())
+            || number(rest) != Some(1)
+        {
             return Err(fault("another format or version"));
         }
         let mut indices = BTreeMap::new();
@@ -76,12 +78,19 @@ impl<R: Read + Seek> Sections<R> {
     }
 
     /// A part of a section.
-    pub(super) fn part(&mut self, kind: u32, from: u64, length: u64) -> Result<Vec<u8>, CeremonyError> {
-        let (start, size) = *self.indices.get(&kind).ok_or_else(|| self.fault("a section is missing"))?;
+    pub(super) fn part(
+        &mut self,
+        kind: u32,
+        from: u64,
+        length: u64,
+    ) -> Result<Vec<u8>, CeremonyError> {
+        let (start, size) =
+            *self.indices.get(&kind).ok_or_else(|| self.fault("a section is missing"))?;
         if from.checked_add(length).is_none_or(|end| end > size) {
             return Err(self.fault("a section is too short"));
         }
-        let mut bytes = vec![0; usize::try_from(length).map_err(|_| self.fault("a section is too long"))?];
+        let mut bytes =
+            vec![0; usize::try_from(length).map_err(|_| self.fault("a section is too long"))?];
         self.source.seek(SeekFrom::Start(start.saturating_add(from)))?;
         self.source.read_exact(&mut bytes)?;
         Ok(bytes)
@@ -94,7 +103,11 @@ impl<R: Read + Seek> Sections<R> {
 }
 
 /// Writes the head of a file.
-pub(super) fn begin(out: &mut impl Write, format: &str, sections: u32) -> Result<(), CeremonyError> {
+pub(super) fn begin(
+    out: &mut impl Write,
+    format: &str,
+    sections: u32,
+) -> Result<(), CeremonyError> {
     out.write_all(format.as_bytes())?;
     out.write_all(&1u32.to_le_bytes())?;
     Ok(out.write_all(&sections.to_le_bytes())?)

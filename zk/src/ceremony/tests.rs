@@ -1,5 +1,5 @@
-//! Ceremonies over a circuit of 31 constraints. `zk/tests/ceremony` has a first phase and a whole ceremony made by snarkjs
-//! (`scripts/test ceremony --write`).
+//! Ceremonies over a circuit of 31 constraints. `zk/tests/ceremony` has a first phase and a whole
+//! ceremony made by snarkjs (`scripts/test ceremony --write`).
 use super::*;
 use crate::r1cs::R1cs;
 use ark_bn254::{G1Affine, G2Affine};
@@ -78,7 +78,10 @@ fn keys_that_let_anybody_forge_are_refused() {
     assert_eq!(identity(&|key| key.key.vk.delta_g2 = G2Affine::zero()), "delta");
     assert_eq!(identity(&|key| key.key.delta_g1 = G1Affine::zero()), "delta");
     assert_eq!(identity(&|key| key.key.vk.gamma_abc_g1[1] = G1Affine::zero()), "IC");
-    assert!(matches!(refused(|key| key.key.vk.gamma_g2 = key.key.vk.beta_g2), CeremonyError::Gamma));
+    assert!(matches!(
+        refused(|key| key.key.vk.gamma_g2 = key.key.vk.beta_g2),
+        CeremonyError::Gamma
+    ));
 }
 
 #[test]
@@ -98,7 +101,10 @@ fn a_key_that_the_transcript_does_not_lead_to_is_refused() {
     assert_eq!(fault(&|key| double(&mut key.key.h_query[63])), "H");
     assert_eq!(fault(&|key| key.key.h_query.truncate(63)), "H");
     assert_eq!(fault(&|key| key.factors[20] ^= 1), "the constraints' factors");
-    assert_eq!(fault(&|key| double(&mut key.key.delta_g1)), "delta is not what the contributions lead to");
+    assert_eq!(
+        fault(&|key| double(&mut key.key.delta_g1)),
+        "delta is not what the contributions lead to"
+    );
     assert_eq!(fault(&|key| key.key.vk.delta_g2 = key.key.vk.beta_g2), "delta in G2 is another");
     // Two errors of one list that cancel each other in its plain sum.
     assert_eq!(fault(&|key| key.key.l_query.swap(0, 1)), "L");
@@ -121,7 +127,8 @@ fn contributions_hold_in_their_place_alone() {
     );
     // Without its last contribution the chain holds, and leads elsewhere.
     assert!(matches!(refused(|key| drop(key.contributions.pop())), CeremonyError::Key(_)));
-    // Somebody who changes delta without knowing the factor: by a point added to it, or by a proof for another factor.
+    // Somebody who changes delta without knowing the factor: by a point added to it, or by a proof
+    // for another factor.
     let shift = |point: &mut G1Affine| *point = (*point + G1Affine::generator()).into_affine();
     assert_eq!(
         fault(&|key| shift(&mut key.contributions[0].delta)),
@@ -147,7 +154,8 @@ fn points_beside_their_group_and_lists_of_another_length_are_refused() {
     // On the curve, and in no group that pairings know.
     let x = (0u64..).map(|x| ark_bn254::Fq2::new(x.into(), ark_bn254::Fq::ONE));
     let beside = x.filter_map(|x| G2Affine::get_point_from_x_unchecked(x, true));
-    let beside = beside.into_iter().find(|point| !point.is_in_correct_subgroup_assuming_on_curve()).unwrap();
+    let beside =
+        beside.into_iter().find(|point| !point.is_in_correct_subgroup_assuming_on_curve()).unwrap();
     assert!(beside.is_on_curve());
     let mut bytes = Vec::new();
     points::write(&beside, &mut bytes);
@@ -157,7 +165,9 @@ fn points_beside_their_group_and_lists_of_another_length_are_refused() {
     points::write(key.key.a_query.iter().find(|point| !point.is_zero()).unwrap(), &mut wire);
     assert!(matches!(changed(find(&wire), &[1; 32]), CeremonyError::Point("A")));
     // IC for one public value more or less than there are.
-    let sizes = find(&[u32::try_from(key.key.a_query.len()).unwrap().to_le_bytes(), 1u32.to_le_bytes()].concat());
+    let sizes = find(
+        &[u32::try_from(key.key.a_query.len()).unwrap().to_le_bytes(), 1u32.to_le_bytes()].concat(),
+    );
     let length = |public: u32| changed(sizes + 4, &public.to_le_bytes());
     assert!(matches!(length(2), CeremonyError::Length { list: "IC", got: 128, want: 192 }));
     assert!(matches!(length(0), CeremonyError::Length { list: "IC", got: 128, want: 64 }));
@@ -174,15 +184,30 @@ fn a_first_phase_is_of_one_tau_alpha_and_beta() {
     };
     assert_eq!(fault(&|phase1| phase1.powers.swap(0, 1)), "the first power of tau is not 1");
     assert_eq!(fault(&|phase1| phase1.powers.swap(9, 10)), "the powers of tau are none");
-    assert_eq!(fault(&|phase1| phase1.powers[127] = phase1.powers[1]), "the powers of tau are none");
+    assert_eq!(
+        fault(&|phase1| phase1.powers[127] = phase1.powers[1]),
+        "the powers of tau are none"
+    );
     assert_eq!(fault(&|phase1| phase1.tau_g2 = phase1.beta_g2), "the powers of tau are none");
-    assert_eq!(fault(&|phase1| phase1.lagrange_g1.swap(3, 4)), "the polynomials do not follow from tau");
-    assert_eq!(fault(&|phase1| phase1.odd.swap(3, 4)), "the larger polynomials do not follow from tau");
+    assert_eq!(
+        fault(&|phase1| phase1.lagrange_g1.swap(3, 4)),
+        "the polynomials do not follow from tau"
+    );
+    assert_eq!(
+        fault(&|phase1| phase1.odd.swap(3, 4)),
+        "the larger polynomials do not follow from tau"
+    );
     assert_eq!(fault(&|phase1| phase1.lagrange_g2.swap(3, 4)), "the polynomials in G2 are others");
     assert_eq!(fault(&|phase1| phase1.beta_g1 = phase1.alpha_g1), "beta in G2 is another");
-    assert_eq!(fault(&|phase1| phase1.beta_lagrange.swap(3, 4)), "beta's polynomials do not follow from beta");
+    assert_eq!(
+        fault(&|phase1| phase1.beta_lagrange.swap(3, 4)),
+        "beta's polynomials do not follow from beta"
+    );
     assert_eq!(fault(&|phase1| phase1.alpha_g1 = G1Affine::zero()), "alpha is 0");
-    assert_eq!(fault(&|phase1| phase1.alpha_lagrange.swap(3, 4)), "alpha's polynomials do not follow from alpha");
+    assert_eq!(
+        fault(&|phase1| phase1.alpha_lagrange.swap(3, 4)),
+        "alpha's polynomials do not follow from alpha"
+    );
 
     // tau = 1, the first root: all polynomials but one are 0.
     let mut root = good.clone();

@@ -9,10 +9,12 @@ use ark_ec::AffineRepr as _;
 use ark_groth16::ProvingKey;
 
 impl Zkey {
-    /// Checks for faults that let anybody forge: in the key's points, or because no contributor had a secret.
+    /// Checks for faults that let anybody forge: in the key's points, or because no contributor had
+    /// a secret.
     ///
     /// # Errors
-    /// [`CeremonyError::Identity`], [`CeremonyError::Gamma`], [`CeremonyError::Delta`], [`CeremonyError::NoSecret`].
+    /// [`CeremonyError::Identity`], [`CeremonyError::Gamma`], [`CeremonyError::Delta`],
+    /// [`CeremonyError::NoSecret`].
     pub(super) fn is_sound(&self) -> Result<(), CeremonyError> {
         let (key, vk) = (&self.key, &self.key.vk);
         let points = [
@@ -30,24 +32,32 @@ impl Zkey {
         if vk.delta_g2 == vk.gamma_g2 {
             return Err(CeremonyError::Delta);
         }
-        let has_secret = self.contributions.iter().any(|contribution| contribution.origin == Origin::Secret);
+        let has_secret =
+            self.contributions.iter().any(|contribution| contribution.origin == Origin::Secret);
         if has_secret { Ok(()) } else { Err(CeremonyError::NoSecret) }
     }
 
-    /// Checks the whole ceremony: that the key was begun from this circuit and first phase; that each contributor knew the
-    /// factor by which they changed delta, and the last a beacon, if there is one, gives what it should; that the key's delta is
-    /// where this leads, and all else is as it was, divided by delta where it has to be. Cost: as of [`Zkey::begin`].
+    /// Checks the whole ceremony: that the key was begun from this circuit and first phase; that
+    /// each contributor knew the factor by which they changed delta, and the last a beacon, if
+    /// there is one, gives what it should; that the key's delta is where this leads, and all else
+    /// is as it was, divided by delta where it has to be. Cost: as of [`Zkey::begin`].
     ///
     /// Whether one of the contributors has forgotten their secret, only they know.
     ///
     /// # Errors
     /// [`CeremonyError`] with the first thing that does not hold.
-    pub fn verify(&self, r1cs: &R1cs, phase1: &Phase1, progress: &mut dyn FnMut(f64)) -> Result<(), CeremonyError> {
+    pub fn verify(
+        &self,
+        r1cs: &R1cs,
+        phase1: &Phase1,
+        progress: &mut dyn FnMut(f64),
+    ) -> Result<(), CeremonyError> {
         self.is_sound()?;
         let delta = contribution::check(&self.circuit, &self.contributions)?;
         let begun = Zkey::begin(r1cs, phase1, progress)?;
         let (was, is) = (&begun.key, &self.key);
-        let holds = |is_right: bool, fault| if is_right { Ok(()) } else { Err(CeremonyError::Key(fault)) };
+        let holds =
+            |is_right: bool, fault| if is_right { Ok(()) } else { Err(CeremonyError::Key(fault)) };
         holds(was.vk.gamma_abc_g1.len() == is.vk.gamma_abc_g1.len(), "IC has another length")?;
         holds(was.a_query.len() == is.a_query.len(), "it is for another number of signals")?;
         holds(was.vk.gamma_abc_g1 == is.vk.gamma_abc_g1, "IC")?;
@@ -66,7 +76,8 @@ impl Zkey {
             let factors = random.factors(was.len());
             // A circuit may have no private signals at all.
             let sums = [sum(is, &factors), sum(was, &factors)];
-            was.len() == is.len() && (was.is_empty() || same_ratio(sums, [g2, self.key.vk.delta_g2]))
+            was.len() == is.len()
+                && (was.is_empty() || same_ratio(sums, [g2, self.key.vk.delta_g2]))
         };
         holds(is_divided(&was.l_query, &is.l_query), "L")?;
         holds(is_divided(&was.h_query, &is.h_query), "H")

@@ -1,8 +1,9 @@
 //! The `.zkey` file: proving key, verifying key and transcript.
 //!
-//! Sections: 1 protocol; 2 moduli, sizes, alpha, beta, gamma, delta; 3 IC; 4 factors of the constraints' left and right forms (what
-//! snarkjs proves with); 5 a, 6 b in G1, 7 b in G2, 8 the sums of private signals over delta; 9 the quotient's points; 10 the
-//! transcript. Section 4 is kept as it is: here the constraints come from the `.r1cs` file.
+//! Sections: 1 protocol; 2 moduli, sizes, alpha, beta, gamma, delta; 3 IC; 4 factors of the
+//! constraints' left and right forms (what snarkjs proves with); 5 a, 6 b in G1, 7 b in G2, 8 the
+//! sums of private signals over delta; 9 the quotient's points; 10 the transcript. Section 4 is
+//! kept as it is: here the constraints come from the `.r1cs` file.
 
 use super::CeremonyError;
 use super::contribution::Contribution;
@@ -15,7 +16,8 @@ use ark_ff::PrimeField as _;
 use ark_groth16::{ProvingKey, VerifyingKey};
 use std::io::{Read, Seek, Write};
 
-/// A key on its way through a ceremony, or at its end. Memory: some 400 bytes a signal, and 44 a factor of the constraints.
+/// A key on its way through a ceremony, or at its end. Memory: some 400 bytes a signal, and 44 a
+/// factor of the constraints.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Zkey {
     pub(super) key: ProvingKey<Bn254>,
@@ -30,8 +32,9 @@ fn count(length: usize) -> [u8; 4] {
 }
 
 impl Zkey {
-    /// Reads a file and checks that every point is in its group and every list has its length. Whether it is the key of some
-    /// circuit, [`Zkey::verify`] says. Cost: some 100 µs a signal on one core.
+    /// Reads a file and checks that every point is in its group and every list has its length.
+    /// Whether it is the key of some circuit, [`Zkey::verify`] says. Cost: some 100 µs a signal on
+    /// one core.
     ///
     /// # Errors
     /// [`CeremonyError`].
@@ -45,13 +48,16 @@ impl Zkey {
         if !is_field::<Fq>(rest) || !is_field::<Fr>(rest) {
             return Err(file.fault("it is for another curve"));
         }
-        let sizes = [number(rest), number(rest), number(rest)].map(|size| u64::from(size.unwrap_or(0)));
+        let sizes =
+            [number(rest), number(rest), number(rest)].map(|size| u64::from(size.unwrap_or(0)));
         let [signals, public, domain] = sizes;
         let short = || file.fault("the header is too short");
-        let mut g1 = |name| read_one::<ark_bn254::g1::Config>(&take::<64>(rest).ok_or_else(short)?, name);
+        let mut g1 =
+            |name| read_one::<ark_bn254::g1::Config>(&take::<64>(rest).ok_or_else(short)?, name);
         let (alpha_g1, beta_g1) = (g1("alpha")?, g1("beta")?);
-        let g2 =
-            |rest: &mut &[u8], name| read_one::<ark_bn254::g2::Config>(&take::<128>(rest).ok_or_else(short)?, name);
+        let g2 = |rest: &mut &[u8], name| {
+            read_one::<ark_bn254::g2::Config>(&take::<128>(rest).ok_or_else(short)?, name)
+        };
         let (beta_g2, gamma_g2) = (g2(rest, "beta")?, g2(rest, "gamma")?);
         let delta_g1 = read_one(&take::<64>(rest).ok_or_else(short)?, "delta")?;
         let delta_g2 = g2(rest, "delta")?;
@@ -62,7 +68,11 @@ impl Zkey {
         let private = signals.saturating_sub(ones);
         let mut list = |kind, list, count: u64, size: u64| {
             let (got, want) = (file.length(kind), count.saturating_mul(size));
-            if got == want { file.whole(kind) } else { Err(CeremonyError::Length { list, got, want }) }
+            if got == want {
+                file.whole(kind)
+            } else {
+                Err(CeremonyError::Length { list, got, want })
+            }
         };
         let key = ProvingKey {
             vk: VerifyingKey {
@@ -116,21 +126,26 @@ impl Zkey {
     /// The key, to prove with.
     ///
     /// # Errors
-    /// [`CeremonyError::Identity`], [`CeremonyError::Gamma`], [`CeremonyError::Delta`] or [`CeremonyError::NoSecret`] for one that
-    /// lets anybody forge.
+    /// [`CeremonyError::Identity`], [`CeremonyError::Gamma`], [`CeremonyError::Delta`] or
+    /// [`CeremonyError::NoSecret`] for one that lets anybody forge.
     pub fn into_key(self) -> Result<ProvingKey<Bn254>, CeremonyError> {
         self.is_sound()?;
         Ok(self.key)
     }
 }
 
-/// Writes a key that is used already, for snarkjs to prove with. There is no transcript in the file. `key` has to be of this
-/// circuit.
+/// Writes a key that is used already, for snarkjs to prove with. There is no transcript in the
+/// file. `key` has to be of this circuit.
 ///
 /// # Errors
 /// [`CeremonyError::Io`].
-pub fn export(key: &ProvingKey<Bn254>, r1cs: &R1cs, mut out: impl Write) -> Result<(), CeremonyError> {
-    let ProvingKey { vk, beta_g1, delta_g1, a_query, b_g1_query, b_g2_query, h_query, l_query } = key;
+pub fn export(
+    key: &ProvingKey<Bn254>,
+    r1cs: &R1cs,
+    mut out: impl Write,
+) -> Result<(), CeremonyError> {
+    let ProvingKey { vk, beta_g1, delta_g1, a_query, b_g1_query, b_g2_query, h_query, l_query } =
+        key;
     sections::begin(&mut out, "zkey", 10)?;
     sections::write(&mut out, 1, &1u32.to_le_bytes())?;
     let mut header = Vec::new();

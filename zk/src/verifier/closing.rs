@@ -27,7 +27,8 @@ pub struct Closing {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a relation does not hold")]
 pub struct Open {
-    /// A solution up to a remainder, for tests: every hint is in range, and the equation alone stands against it.
+    /// A solution up to a remainder, for tests: every hint is in range, and the equation alone
+    /// stands against it.
     pub nearest: Closing,
 }
 
@@ -35,7 +36,8 @@ fn modulus() -> BigInt {
     BigUint::from(Fq::MODULUS).into()
 }
 
-/// Multipliers out of the numbers of squeezed elements: 8 coefficients of 15 bits, two multipliers a number.
+/// Multipliers out of the numbers of squeezed elements: 8 coefficients of 15 bits, two multipliers
+/// a number.
 pub(super) fn multipliers(numbers: &[Limbs<4>], count: usize) -> Vec<Polynomial> {
     let halves = numbers.iter().flat_map(|number| {
         let bits = BigUint::from(*number);
@@ -47,14 +49,16 @@ pub(super) fn multipliers(numbers: &[Limbs<4>], count: usize) -> Vec<Polynomial>
     halves.take(count).collect()
 }
 
-/// Bits that a coefficient of C takes for relations of this weight, its offset included; the circuit computes the same.
+/// Bits that a coefficient of C takes for relations of this weight, its offset included; the
+/// circuit computes the same.
 ///
 /// # Panics
 /// Where the circuit's assertions fail: weights too large for the field.
 #[must_use]
 pub fn carry_bits(weight: Weight) -> u32 {
-    let most =
-        Polynomial::word(&Word::new([u64::MAX, u64::MAX, u64::MAX, (1 << 62) - 1]).unwrap_or_else(|| unreachable!()));
+    let most = Polynomial::word(
+        &Word::new([u64::MAX, u64::MAX, u64::MAX, (1 << 62) - 1]).unwrap_or_else(|| unreachable!()),
+    );
     let random = Polynomial(vec![BigInt::from((1 << 15) - 1); 8]);
     let mut left = Polynomial::default();
     let mut product = random.clone() * random;
@@ -77,7 +81,8 @@ pub fn carry_bits(weight: Weight) -> u32 {
     bits
 }
 
-/// Relations that one equation closes, and the transcript that has absorbed all that they are about.
+/// Relations that one equation closes, and the transcript that has absorbed all that they are
+/// about.
 #[derive(Clone, Debug)]
 pub struct Equation {
     /// Before anything is drawn for the equation.
@@ -127,8 +132,8 @@ impl Equation {
         left
     }
 
-    /// The hints for multipliers out of these numbers, whether they are what was drawn or not. The transcript is where
-    /// [`draw`](Equation::draw) leaves it.
+    /// The hints for multipliers out of these numbers, whether they are what was drawn or not. The
+    /// transcript is where [`draw`](Equation::draw) leaves it.
     ///
     /// # Errors
     /// As of [`close`](Equation::close).
@@ -148,7 +153,10 @@ impl Equation {
 
         let k: BigInt = k + (BigInt::from(1) << 1020);
         let digits = k.magnitude().to_u64_digits();
-        assert!(k.sign() != Sign::Minus && digits.len() <= LIMBS_K, "the quotient is out of its range");
+        assert!(
+            k.sign() != Sign::Minus && digits.len() <= LIMBS_K,
+            "the quotient is out of its range"
+        );
         let mut limbs = [0; LIMBS_K];
         limbs[..digits.len()].copy_from_slice(&digits);
         let mut quotient = vec![BigInt::ZERO; 2 * LIMBS_K];
@@ -157,7 +165,8 @@ impl Equation {
         }
         quotient[30] -= BigInt::from(1u64 << 60);
 
-        // Without the rest, in digits of 32 bits, the difference is 0 at 2^32, and the division comes out even.
+        // Without the rest, in digits of 32 bits, the difference is 0 at 2^32, and the division
+        // comes out even.
         let modulus = Polynomial::word(&Word::new(Fq::MODULUS.0).unwrap_or_else(|| unreachable!()));
         let mut difference = left - Polynomial(quotient) * modulus;
         difference.0.resize(CARRIES + 1, BigInt::ZERO);
@@ -170,7 +179,10 @@ impl Equation {
         for coefficient in &difference.0[..CARRIES] {
             carry = (carry - coefficient) / &base;
             let shifted = &carry + &offset;
-            assert!(shifted.sign() != Sign::Minus && shifted < &offset * 2, "a carry is out of its range");
+            assert!(
+                shifted.sign() != Sign::Minus && shifted < &offset * 2,
+                "a carry is out of its range"
+            );
             c.push(Fr::from(shifted.magnitude().clone()));
         }
         assert_eq!(carry, difference.0[CARRIES], "the division comes out even");

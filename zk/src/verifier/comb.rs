@@ -25,37 +25,50 @@ pub struct Comb {
     pub key: Vec<Word>,
 }
 
-/// O: SHA-256 of a public string and a count of one byte, big endian mod p, as an abscissa; the first count that gives
-/// a point, and its even ordinate. Nobody knows its discrete logarithm to any base.
+/// O: SHA-256 of a public string and a count of one byte, big endian mod p, as an abscissa; the
+/// first count that gives a point, and its even ordinate. Nobody knows its discrete logarithm to
+/// any base.
 pub fn comb_origin() -> G1Affine {
     let point = |count: u8| {
-        let x = Fq::from_be_bytes_mod_order(&Sha256::new().chain_update(ORIGIN).chain_update([count]).finalize());
+        let x = Fq::from_be_bytes_mod_order(
+            &Sha256::new().chain_update(ORIGIN).chain_update([count]).finalize(),
+        );
         let y = (x.square() * x + Fq::from(3u8)).sqrt()?;
         let y = if y.into_bigint().is_even() { y } else { -y };
         Some(G1Affine::new_unchecked(x, y))
     };
-    (0..=u8::MAX).find_map(point).unwrap_or_else(|| unreachable!("half of all abscissas are points'"))
+    (0..=u8::MAX)
+        .find_map(point)
+        .unwrap_or_else(|| unreachable!("half of all abscissas are points'"))
 }
 
 impl Comb {
     /// The words of a key: `ic` are IC0 and IC1. Infinity among them has none: `None`.
     #[must_use]
     pub fn key(columns: usize, ic: [G1Affine; 2]) -> Option<Vec<Word>> {
-        let shift = |point: G1Affine, by: usize| point.into_group() * Fr::from(2u8).pow([by as u64]);
+        let shift =
+            |point: G1Affine, by: usize| point.into_group() * Fr::from(2u8).pow([by as u64]);
         let mut points = Vec::new();
         for table in 0..2 {
-            let teeth: [G1Projective; 4] = std::array::from_fn(|tooth| shift(ic[1], columns * (4 * table + tooth)));
+            let teeth: [G1Projective; 4] =
+                std::array::from_fn(|tooth| shift(ic[1], columns * (4 * table + tooth)));
             for index in 0..8 {
-                let sign = |bit: usize| if index >> bit & 1 == 1 { teeth[bit + 1] } else { -teeth[bit + 1] };
+                let sign = |bit: usize| {
+                    if index >> bit & 1 == 1 { teeth[bit + 1] } else { -teeth[bit + 1] }
+                };
                 points.push(sign(0) + sign(1) + sign(2) - teeth[0]);
             }
         }
         points.push(ic[0].into_group() - shift(comb_origin(), columns));
-        let coordinates = points.into_iter().map(|point| point.into_affine().xy().map(|(x, y)| [x, y]));
-        Some(coordinates.collect::<Option<Vec<_>>>()?.concat().into_iter().map(Word::from).collect())
+        let coordinates =
+            points.into_iter().map(|point| point.into_affine().xy().map(|(x, y)| [x, y]));
+        Some(
+            coordinates.collect::<Option<Vec<_>>>()?.concat().into_iter().map(Word::from).collect(),
+        )
     }
 
-    /// For the number d = h mod r, odd and within 2^(8 columns); d is `negative` or not. `None` for other numbers.
+    /// For the number d = h mod r, odd and within 2^(8 columns); d is `negative` or not. `None` for
+    /// other numbers.
     #[must_use]
     pub fn new(columns: usize, key: &[Word], d: &BigUint, negative: bool) -> Option<Comb> {
         let all = (BigUint::from(1u8) << (8 * columns)) - 1u8;
@@ -79,22 +92,29 @@ impl Comb {
     /// For a public input: any with 32 columns, else odd and within 2^(8 columns).
     #[must_use]
     pub fn fitting(columns: usize, key: &[Word], h: Fr) -> Option<Comb> {
-        if columns == 32 { Comb::of(key, h) } else { Comb::new(columns, key, &h.into_bigint().into(), false) }
+        if columns == 32 {
+            Comb::of(key, h)
+        } else {
+            Comb::new(columns, key, &h.into_bigint().into(), false)
+        }
     }
 
     /// What the transcript absorbs for the digits, 128 an element.
     #[must_use]
     pub fn packs(&self) -> Vec<Fr> {
-        let pack = |bits: &[u8]| bits.iter().rev().fold(Fr::ZERO, |sum, bit| sum.double() + Fr::from(*bit));
+        let pack = |bits: &[u8]| {
+            bits.iter().rev().fold(Fr::ZERO, |sum, bit| sum.double() + Fr::from(*bit))
+        };
         self.bits.chunks(128).map(pack).collect()
     }
 
-    /// Per column, coordinates of the entries of both tables over a ring: `Select8`'s formula, of which one term of 8 is left for
-    /// digits that are ones.
+    /// Per column, coordinates of the entries of both tables over a ring: `Select8`'s formula, of
+    /// which one term of 8 is left for digits that are ones.
     fn entries<T: Ring>(&self, column: usize) -> [[T; 2]; 2] {
         [0, 1].map(|table| {
-            let bit =
-                |tooth: usize| i64::from(self.bits[self.columns * (4 * table + tooth) + self.columns - 1 - column]);
+            let bit = |tooth: usize| {
+                i64::from(self.bits[self.columns * (4 * table + tooth) + self.columns - 1 - column])
+            };
             let digits = [1, 2, 3].map(|tooth| bit(tooth) + bit(0) - 2 * bit(tooth) * bit(0));
             let mut sum: Option<[T; 2]> = None;
             for index in 0..8 {
@@ -104,7 +124,8 @@ impl Comb {
                     continue;
                 }
                 let [x, y] = self.point(8 * table + index);
-                let times = |factor: i64, part: T| if factor == 1 { part } else { T::small(factor) * part };
+                let times =
+                    |factor: i64, part: T| if factor == 1 { part } else { T::small(factor) * part };
                 let term = [times(share, x), times(share * (1 - 2 * bit(0)), y)];
                 sum = Some(match sum {
                     None => term,
@@ -123,17 +144,21 @@ impl Comb {
         [0, 1].map(|i| T::word(&self.key[2 * index + i]))
     }
 
-    /// The words: slopes and sums, V and U. `None` where points of a sum are equal or opposite, or vk_x is infinity.
+    /// The words: slopes and sums, V and U. `None` where points of a sum are equal or opposite, or
+    /// vk_x is infinity.
     #[must_use]
     pub fn words(&self) -> Option<Vec<Word>> {
         self.words_from(|_, slope| slope)
     }
 
-    /// The same with slopes of an attacker's choice, of which the rest follows: `choose` is given the index of each word that
-    /// is one, and the right one; none where two points of one abscissa are added, and of equal points the relations leave it free.
-    /// For tests.
+    /// The same with slopes of an attacker's choice, of which the rest follows: `choose` is given
+    /// the index of each word that is one, and the right one; none where two points of one abscissa
+    /// are added, and of equal points the relations leave it free. For tests.
     #[must_use]
-    pub fn words_from(&self, choose: impl Fn(usize, Option<Fq>) -> Option<Fq>) -> Option<Vec<Word>> {
+    pub fn words_from(
+        &self,
+        choose: impl Fn(usize, Option<Fq>) -> Option<Fq>,
+    ) -> Option<Vec<Word>> {
         let mut out: Vec<Fq> = Vec::new();
         let origin = comb_origin();
         let mut acc = [origin.x, origin.y];

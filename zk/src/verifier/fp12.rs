@@ -1,4 +1,5 @@
-//! Fp12 as the circuits have it: polynomials in w of degree below 12, modulo w^12 - 18 w^6 + 82, with u = w^6 - 9.
+//! Fp12 as the circuits have it: polynomials in w of degree below 12, modulo w^12 - 18 w^6 + 82,
+//! with u = w^6 - 9.
 
 use super::{Ring, Word};
 use ark_bn254::{Fq, Fq2, Fq6, Fq12};
@@ -10,13 +11,17 @@ use std::ops::{Add, Mul, Sub};
 pub(super) fn coefficients(f: &Fq12) -> [Fq; 12] {
     let [a, b] = [&f.c0, &f.c1];
     let parts = [a.c0, b.c0, a.c1, b.c1, a.c2, b.c2];
-    std::array::from_fn(|k| if k < 6 { parts[k].c0 - Fq::from(9u8) * parts[k].c1 } else { parts[k - 6].c1 })
+    std::array::from_fn(|k| {
+        if k < 6 { parts[k].c0 - Fq::from(9u8) * parts[k].c1 } else { parts[k - 6].c1 }
+    })
 }
 
 /// The element with these coefficients.
 #[must_use]
 pub(super) fn element(coefficients: &[Fq; 12]) -> Fq12 {
-    let part = |k: usize| Fq2::new(coefficients[k] + Fq::from(9u8) * coefficients[k + 6], coefficients[k + 6]);
+    let part = |k: usize| {
+        Fq2::new(coefficients[k] + Fq::from(9u8) * coefficients[k + 6], coefficients[k + 6])
+    };
     Fq12::new(Fq6::new(part(0), part(2), part(4)), Fq6::new(part(1), part(3), part(5)))
 }
 
@@ -31,7 +36,8 @@ pub(super) fn line([l, n]: [Fq2; 2], [u, v]: [Fq; 2]) -> Fq12 {
     out
 }
 
-/// Per image under p, p^2, p^3 and power w^j the factors of c[j] and of c[(j + 6) mod 12] in its coefficient.
+/// Per image under p, p^2, p^3 and power w^j the factors of c[j] and of c[(j + 6) mod 12] in its
+/// coefficient.
 pub(super) fn images() -> [[[Fq; 2]; 12]; 3] {
     let image = |power: usize, k: usize| {
         let mut unit = [Fq::ZERO; 12];
@@ -40,7 +46,9 @@ pub(super) fn images() -> [[[Fq; 2]; 12]; 3] {
         out.frobenius_map_in_place(power);
         coefficients(&out)
     };
-    std::array::from_fn(|i| std::array::from_fn(|j| [image(i + 1, j)[j], image(i + 1, (j + 6) % 12)[j]]))
+    std::array::from_fn(|i| {
+        std::array::from_fn(|j| [image(i + 1, j)[j], image(i + 1, (j + 6) % 12)[j]])
+    })
 }
 
 /// A polynomial in w that is never reduced: the ring in which identities are made.

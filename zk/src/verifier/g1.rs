@@ -5,7 +5,8 @@ use ark_bn254::{Fq, G1Affine};
 use ark_ec::AffineRepr as _;
 use ark_ff::Field as _;
 
-/// The claim of `G1Points(n)`: each four words are U, V, U^2, V^2 of a point of the curve or (0, 0).
+/// The claim of `G1Points(n)`: each four words are U, V, U^2, V^2 of a point of the curve or (0,
+/// 0).
 #[derive(Clone, Copy, Debug)]
 pub struct G1Points;
 

@@ -1,7 +1,9 @@
-//! The pairing equation as polynomial identities; the circuit's head (`miller.circom`) has the argument.
+//! The pairing equation as polynomial identities; the circuit's head (`miller.circom`) has the
+//! argument.
 //!
-//! The formulas are written once. Over Fp at a number z they give the values that are hints; over polynomials in Y the
-//! relations of these values; and at w itself, over polynomials in w, the identities whose quotient Q the prover commits.
+//! The formulas are written once. Over Fp at a number z they give the values that are hints; over
+//! polynomials in Y the relations of these values; and at w itself, over polynomials in w, the
+//! identities whose quotient Q the prover commits.
 
 use super::fp12::{self, Unreduced};
 use super::{Ring, TwistLines};
@@ -56,12 +58,16 @@ impl Constants {
 }
 
 fn value_at<T: Ring>(coefficients: &[T], powers: &[T]) -> T {
-    let terms = coefficients.iter().zip(powers).map(|(coefficient, power)| coefficient.clone() * power.clone());
+    let terms = coefficients
+        .iter()
+        .zip(powers)
+        .map(|(coefficient, power)| coefficient.clone() * power.clone());
     terms.fold(T::small(0), |sum, term| sum + term)
 }
 
 impl<T: Ring> Terms<T> {
-    /// Everything at z. `define` is given each value's definition, in the circuit's order, and returns the value.
+    /// Everything at z. `define` is given each value's definition, in the circuit's order, and
+    /// returns the value.
     pub(super) fn identities(
         &self,
         shape: &TwistLines,
@@ -75,12 +81,17 @@ impl<T: Ring> Terms<T> {
         }
         let mut high = vec![T::small(1)];
         for i in 1..shape.quotient_words().div_ceil(12) {
-            let product = if i == 1 { low[11].clone() * z.clone() } else { high[i - 1].clone() * high[1].clone() };
+            let product = if i == 1 {
+                low[11].clone() * z.clone()
+            } else {
+                high[i - 1].clone() * high[1].clone()
+            };
             high.push(define(product));
         }
         let t = define(value_at(&self.key[..12], &low));
         let roots = [0, 1].map(|i| define(value_at(&self.roots[i], &low)));
-        let committed: Vec<T> = self.committed.chunks(12).map(|f| define(value_at(f, &low))).collect();
+        let committed: Vec<T> =
+            self.committed.chunks(12).map(|f| define(value_at(f, &low))).collect();
 
         let rows: Vec<T> = self.quotient.chunks(12).map(|row| value_at(row, &low)).collect();
         let q = define(value_at(&rows, &high));
@@ -88,7 +99,8 @@ impl<T: Ring> Terms<T> {
         let multiple = q * (high[1].clone() - small(18) * low[6].clone() + small(82));
 
         let nine = |power: usize| small(9) * low[power].clone();
-        let powers = [low[1].clone(), low[7].clone() - nine(1), low[3].clone(), low[9].clone() - nine(3)];
+        let powers =
+            [low[1].clone(), low[7].clone() - nine(1), low[3].clone(), low[9].clone() - nine(3)];
         let points: Vec<Vec<T>> = self
             .points
             .iter()
@@ -112,7 +124,11 @@ impl<T: Ring> Terms<T> {
         let through = |now: T, pair: usize, line: usize| {
             let coefficients: Vec<T> = match pair {
                 0 => self.lines[4 * line..][..4].to_vec(),
-                1 => constants.gamma[line].iter().flat_map(|part| [part.c0, part.c1]).map(T::constant).collect(),
+                1 => constants.gamma[line]
+                    .iter()
+                    .flat_map(|part| [part.c0, part.c1])
+                    .map(T::constant)
+                    .collect(),
                 _ => self.key[12 + 4 * line..][..4].to_vec(),
             };
             now * (small(1) + value_at(&coefficients, &points[pair]))
@@ -148,7 +164,8 @@ impl<T: Ring> Terms<T> {
         now = define(now * t * first);
         now = define(now * second * third);
         let [one, two] = self.factor;
-        let shift = small(1 - one - two) + small(one) * low[2].clone() + small(two) * low[4].clone();
+        let shift =
+            small(1 - one - two) + small(one) * low[2].clone() + small(two) * low[4].clone();
         let claim = now * shift - small(1);
         list.push(if self.base { small(0) } else { claim });
         let [c, inverse] = roots;
@@ -157,10 +174,17 @@ impl<T: Ring> Terms<T> {
     }
 }
 
-/// Q for these random factors, and whether all identities hold. Where they do not, Q is what a division leaves.
-pub(super) fn quotient(terms: &Terms<Fq>, shape: &TwistLines, constants: &Constants, rho: &[Fq]) -> (Vec<Fq>, bool) {
-    let constant =
-        |values: &[Fq]| -> Vec<Unreduced> { values.iter().map(|value| Unreduced::constant(*value)).collect() };
+/// Q for these random factors, and whether all identities hold. Where they do not, Q is what a
+/// division leaves.
+pub(super) fn quotient(
+    terms: &Terms<Fq>,
+    shape: &TwistLines,
+    constants: &Constants,
+    rho: &[Fq],
+) -> (Vec<Fq>, bool) {
+    let constant = |values: &[Fq]| -> Vec<Unreduced> {
+        values.iter().map(|value| Unreduced::constant(*value)).collect()
+    };
     let terms = Terms {
         base: terms.base,
         factor: terms.factor,
@@ -178,9 +202,14 @@ pub(super) fn quotient(terms: &Terms<Fq>, shape: &TwistLines, constants: &Consta
     (quotient, rest.iter().all(|value| *value == Fq::ZERO))
 }
 
-/// The loop over three pairs of a point and lines. Starts at c' and takes c' or c at each digit; gives the value after
-/// every second step, the last one without the lines that follow, and the whole product.
-pub(super) fn values(shape: &TwistLines, pairs: &[([Fq; 2], &Lines)], [c, inverse]: [Fq12; 2]) -> (Vec<Fq12>, Fq12) {
+/// The loop over three pairs of a point and lines. Starts at c' and takes c' or c at each digit;
+/// gives the value after every second step, the last one without the lines that follow, and the
+/// whole product.
+pub(super) fn values(
+    shape: &TwistLines,
+    pairs: &[([Fq; 2], &Lines)],
+    [c, inverse]: [Fq12; 2],
+) -> (Vec<Fq12>, Fq12) {
     let mut now = inverse;
     let mut line = 0;
     let mut out = Vec::new();
@@ -215,8 +244,9 @@ mod tests {
     use ark_ff::PrimeField as _;
     use num_bigint::BigUint;
 
-    /// What the identities take c' to, read off them: with all lines and T equal to 1, every c satisfies its own. An
-    /// exponent that r does not divide would have a c for every f, and honest hints would never show it.
+    /// What the identities take c' to, read off them: with all lines and T equal to 1, every c
+    /// satisfies its own. An exponent that r does not divide would have a c for every f, and honest
+    /// hints would never show it.
     #[test]
     fn the_exponent_of_c_is_a_multiple_of_r() {
         let lines = TwistLines::whole();
@@ -239,7 +269,8 @@ mod tests {
             committed: committed.iter().flat_map(numbers).collect(),
             quotient: Vec::new(),
         };
-        let identities = terms.identities(&lines, &Constants::new(&lines), &Unreduced::w(), &mut |value| value);
+        let identities =
+            terms.identities(&lines, &Constants::new(&lines), &Unreduced::w(), &mut |value| value);
         let (claim, steps) = {
             let mut list = identities.list;
             let unit = list.pop().unwrap();
@@ -247,7 +278,9 @@ mod tests {
             (list.pop().unwrap(), list)
         };
         assert_eq!(steps.len(), 32);
-        assert!(steps.into_iter().all(|step| step.divide().1.iter().all(|value| *value == Fq::ZERO)));
+        assert!(
+            steps.into_iter().all(|step| step.divide().1.iter().all(|value| *value == Fq::ZERO))
+        );
         let mut rest = claim.divide().1;
         rest[0] += Fq::ONE;
         assert_eq!(rest, fp12::coefficients(&inverse.pow(e.to_u64_digits())));

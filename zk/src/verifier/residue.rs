@@ -1,5 +1,5 @@
-//! The witness that replaces the final exponentiation: c and i in {0, 1, 2} with f w^(2i) = c^e. The circuit's head
-//! (`miller.circom`) says why it suffices and why there is one.
+//! The witness that replaces the final exponentiation: c and i in {0, 1, 2} with f w^(2i) = c^e.
+//! The circuit's head (`miller.circom`) says why it suffices and why there is one.
 
 use ark_bn254::{Config, Fq, Fq12, Fr};
 use ark_ec::bn::BnConfig as _;
@@ -31,7 +31,8 @@ pub(super) fn whole_exponent() -> BigUint {
     exponent(BigUint::from(Config::X[0]) * 6u8 + 2u8)
 }
 
-/// c and the flags of i for the product f of the pairings, not raised to anything. `None` iff f does not become 1.
+/// c and the flags of i for the product f of the pairings, not raised to anything. `None` iff f
+/// does not become 1.
 #[must_use]
 pub(super) fn residue(f: Fq12) -> Option<(Fq12, [i64; 2])> {
     let (p, r) = (BigUint::from(Fq::MODULUS), BigUint::from(Fr::MODULUS));
@@ -58,8 +59,8 @@ pub(super) fn residue(f: Fq12) -> Option<(Fq12, [i64; 2])> {
     Some((c, flags))
 }
 
-/// c for a loop that stands for the number d and not for 6 x + 2, where d + p - p^2 + p^3 is prime to p^12 - 1: for tests of
-/// few steps, which then take every f.
+/// c for a loop that stands for the number d and not for 6 x + 2, where d + p - p^2 + p^3 is prime
+/// to p^12 - 1: for tests of few steps, which then take every f.
 #[must_use]
 pub(super) fn residue_of_few(f: Fq12, d: u64) -> Option<Fq12> {
     let order = BigUint::from(Fq::MODULUS).pow(12) - 1u8;

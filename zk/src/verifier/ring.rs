@@ -89,7 +89,8 @@ impl Ring for Polynomial {
     }
 }
 
-/// What a formula weighs: per number of words in a product, 0 to 3, the sum of the products' absolute multipliers.
+/// What a formula weighs: per number of words in a product, 0 to 3, the sum of the products'
+/// absolute multipliers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Weight(pub [u64; 4]);
 

@@ -1,5 +1,5 @@
-//! The transcript: a sponge over Poseidon with 17 elements of state, circomlib's parameters. The plain form of the
-//! paper, where the circuit has the partial rounds as a recurrence.
+//! The transcript: a sponge over Poseidon with 17 elements of state, circomlib's parameters. The
+//! plain form of the paper, where the circuit has the partial rounds as a recurrence.
 
 use ark_bn254::Fr;
 use ark_ff::{BigInt, Field as _, PrimeField, Zero};
@@ -15,7 +15,8 @@ struct Constants {
     matrix: [[Fr; WIDTH]; WIDTH],
 }
 
-/// Bits of the Grain LFSR of 80 bits, self-shrunk, as the paper's appendix says: 254-bit prime field, x^5.
+/// Bits of the Grain LFSR of 80 bits, self-shrunk, as the paper's appendix says: 254-bit prime
+/// field, x^5.
 struct Grain {
     bits: [bool; 80],
     at: usize,
@@ -25,7 +26,8 @@ impl Grain {
     fn new() -> Grain {
         let mut bits = [false; 80];
         let mut at = 0;
-        let sizes = [(1u64, 2), (0, 4), (254, 12), (17, 12), (8, 10), (68, 10), ((1 << 30) - 1, 30)];
+        let sizes =
+            [(1u64, 2), (0, 4), (254, 12), (17, 12), (8, 10), (68, 10), ((1 << 30) - 1, 30)];
         for (value, size) in sizes {
             for i in (0..size).rev() {
                 bits[at] = (value >> i) & 1 == 1;
@@ -40,7 +42,9 @@ impl Grain {
     }
 
     fn step(&mut self) -> bool {
-        let bit = [62, 51, 38, 23, 13, 0].iter().fold(false, |sum, i| sum ^ self.bits[(self.at + i) % 80]);
+        let bit = [62, 51, 38, 23, 13, 0]
+            .iter()
+            .fold(false, |sum, i| sum ^ self.bits[(self.at + i) % 80]);
         self.bits[self.at] = bit;
         self.at = (self.at + 1) % 80;
         bit
@@ -80,12 +84,14 @@ impl Constants {
                     })
                 })
                 .collect();
-            // The first draw has no two equal numbers, so it is taken: the vectors of other implementations agree.
+            // The first draw has no two equal numbers, so it is taken: the vectors of other
+            // implementations agree.
             let drawn: [Fr; 2 * WIDTH] = std::array::from_fn(|_| {
                 let number = grain.number();
                 Fr::from_le_bytes_mod_order(&number.0.map(u64::to_le_bytes).concat())
             });
-            let mut matrix = std::array::from_fn(|i| std::array::from_fn(|j| drawn[i] + drawn[WIDTH + j]));
+            let mut matrix =
+                std::array::from_fn(|i| std::array::from_fn(|j| drawn[i] + drawn[WIDTH + j]));
             ark_ff::serial_batch_inversion_and_mul(matrix.as_flattened_mut(), &Fr::ONE);
             Constants { rounds, matrix }
         })
@@ -107,7 +113,8 @@ impl Transcript {
         Transcript { state }
     }
 
-    /// One section, in blocks of 16 elements, the last one filled with zeros. An empty section permutes once.
+    /// One section, in blocks of 16 elements, the last one filled with zeros. An empty section
+    /// permutes once.
     pub fn absorb(&mut self, section: &[Fr]) {
         if section.is_empty() {
             self.permute();
@@ -120,7 +127,8 @@ impl Transcript {
         }
     }
 
-    /// The next `count` elements: 16 of the rate, then a permutation, and so on. What is left of 16 is not kept.
+    /// The next `count` elements: 16 of the rate, then a permutation, and so on. What is left of 16
+    /// is not kept.
     pub fn squeeze(&mut self, count: usize) -> Vec<Fr> {
         let mut out = Vec::with_capacity(count);
         while out.len() < count {
@@ -143,7 +151,8 @@ impl Transcript {
             for state in &mut self.state[..boxes] {
                 *state *= state.square().square();
             }
-            self.state = constants.matrix.each_ref().map(|row| Fr::sum_of_products(row, &self.state));
+            self.state =
+                constants.matrix.each_ref().map(|row| Fr::sum_of_products(row, &self.state));
         }
     }
 }
@@ -152,8 +161,9 @@ impl Transcript {
 mod tests {
     use super::*;
 
-    /// Poseidon of 1 to 16 as go-iden3-crypto has it, which is element 0 of the state. Nothing else is known from
-    /// elsewhere for this width; `scripts/test constraints` holds the circuit against circomlib's for all elements.
+    /// Poseidon of 1 to 16 as go-iden3-crypto has it, which is element 0 of the state. Nothing else
+    /// is known from elsewhere for this width; `scripts/test constraints` holds the circuit against
+    /// circomlib's for all elements.
     #[test]
     fn permutation_is_circomlibs() {
         let mut transcript = Transcript { state: std::array::from_fn(|i| Fr::from(i as u64)) };

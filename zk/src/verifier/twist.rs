@@ -1,5 +1,5 @@
-//! Points of G2 and the lines of their Miller loop, affine on the twist: a line y = l x - n has a slope l and an
-//! intercept n.
+//! Points of G2 and the lines of their Miller loop, affine on the twist: a line y = l x - n has a
+//! slope l and an intercept n.
 
 use super::{Claim, Ring, Weight, Word};
 use ark_bn254::{Config, Fq, Fq2, G2Affine};
@@ -125,8 +125,9 @@ impl TwistLines {
         two.chain([end]).max().unwrap_or_default() - 11
     }
 
-    /// The lines of the loop of a point, in order. `bend` may replace the slope of a line by another, of which the rest
-    /// follows: for tests. `None` where two points of a chord have one abscissa, which no point of the twist leads to.
+    /// The lines of the loop of a point, in order. `bend` may replace the slope of a line by
+    /// another, of which the rest follows: for tests. `None` where two points of a chord have one
+    /// abscissa, which no point of the twist leads to.
     #[must_use]
     pub fn lines(&self, b: Point, bend: impl Fn(usize, Fq2) -> Fq2) -> Option<Vec<Line>> {
         let mut lines = Vec::new();
@@ -181,13 +182,16 @@ impl TwistLines {
         Some(self.words_of([x, y], &self.lines([x, y], |_, slope| slope)?))
     }
 
-    /// What the circuit counts with: of a point, of a tangent, of a chord, of the end with what it adds to a chord.
+    /// What the circuit counts with: of a point, of a tangent, of a chord, of the end with what it
+    /// adds to a chord.
     #[must_use]
     pub fn weights() -> [Weight; 4] {
         let word = || Weight([0, 1, 0, 0]);
         let two = || [word(), word()];
         let line = || [two(), two(), two()];
-        let sum = |list: Vec<Weight>| list.into_iter().fold(Weight::default(), |sum, weight| sum + weight);
+        let sum = |list: Vec<Weight>| {
+            list.into_iter().fold(Weight::default(), |sum, weight| sum + weight)
+        };
         let last = end(&[two(), two()], &line());
         [
             sum(point(&vec![word(); 12])),
@@ -225,9 +229,19 @@ fn tangent<T: Ring>(line: &[Pair<T>; 3], before: &[Pair<T>; 2], x: &Pair<T>) -> 
 }
 
 /// The relations of `Chord`; q: x and y.
-fn chord<T: Ring>(line: &[Pair<T>; 3], before: &[Pair<T>; 2], x: &Pair<T>, q: &[Pair<T>; 2]) -> Vec<T> {
+fn chord<T: Ring>(
+    line: &[Pair<T>; 3],
+    before: &[Pair<T>; 2],
+    x: &Pair<T>,
+    q: &[Pair<T>; 2],
+) -> Vec<T> {
     let [l, n, next] = line;
-    [sub(&sub(&sub(&mul(l, l), x), &q[0]), next), meet(l, n, before, x), sub(&sub(&mul(l, &q[0]), n), &q[1])].concat()
+    [
+        sub(&sub(&sub(&mul(l, l), x), &q[0]), next),
+        meet(l, n, before, x),
+        sub(&sub(&mul(l, &q[0]), n), &q[1]),
+    ]
+    .concat()
 }
 
 fn meet<T: Ring>(l: &Pair<T>, n: &Pair<T>, before: &[Pair<T>; 2], x: &Pair<T>) -> Pair<T> {
@@ -287,6 +301,9 @@ impl Claim for TwistLines {
         // As the circuit counts: every tangent as one with a line before.
         let [point, tangent, chord, end] = TwistLines::weights();
         let times = |weight: Weight, count: usize| weight * Weight([count as u64, 0, 0, 0]);
-        point + times(tangent, self.digits.len()) + times(chord, self.chords()) + times(end, usize::from(self.whole))
+        point
+            + times(tangent, self.digits.len())
+            + times(chord, self.chords())
+            + times(end, usize::from(self.whole))
     }
 }

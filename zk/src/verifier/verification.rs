@@ -1,9 +1,13 @@
-//! A whole verification: the words of a key and of a proof, section by section as `verifier.circom` absorbs them.
+//! A whole verification: the words of a key and of a proof, section by section as `verifier.circom`
+//! absorbs them.
 
 use super::closing::multipliers;
 use super::miller::{self, Constants, Identities, Lines, Terms};
 use super::residue::{self, residue, residue_of_few};
-use super::{Claim as _, Comb, Equation, G1Points, Polynomial, Ring, Transcript, TwistLines, Weight, Word, fp12};
+use super::{
+    Claim as _, Comb, Equation, G1Points, Polynomial, Ring, Transcript, TwistLines, Weight, Word,
+    fp12,
+};
 use crate::Inputs;
 use ark_bn254::{Bn254, Fq, Fq2, Fq12, Fr, G1Affine, G2Affine};
 use ark_ec::AffineRepr as _;
@@ -29,8 +33,8 @@ impl Shape {
         Shape { lines: TwistLines::whole(), columns: 32 }
     }
 
-    /// A loop of a few steps that ends with a digit 0, and a comb of few columns. It is no verification: every B and C have
-    /// a witness. For tests.
+    /// A loop of a few steps that ends with a digit 0, and a comb of few columns. It is no
+    /// verification: every B and C have a witness. For tests.
     #[must_use]
     pub fn few(digits: &[i8], columns: usize) -> Shape {
         Shape { lines: TwistLines::steps(digits), columns }
@@ -52,7 +56,8 @@ impl Shape {
         Some(lines.iter().map(|line| [line.slope, line.intercept]).collect())
     }
 
-    /// The words of a key: T, delta's lines, the comb's. `None` where a point is infinity, or IC0 the comb's shifted origin.
+    /// The words of a key: T, delta's lines, the comb's. `None` where a point is infinity, or IC0
+    /// the comb's shifted origin.
     #[must_use]
     pub fn key(&self, key: &VerifyingKey<Bn254>) -> Option<Vec<Word>> {
         let [zero, one] = key.gamma_abc_g1[..] else { return None };
@@ -113,17 +118,25 @@ pub struct Verification {
 }
 
 impl Verification {
-    /// Of a proof for one public input under the key with these words. `None` if it does not verify, or if a point is one
-    /// that the circuit does not take: B or vk_x at infinity.
+    /// Of a proof for one public input under the key with these words. `None` if it does not
+    /// verify, or if a point is one that the circuit does not take: B or vk_x at infinity.
     #[must_use]
     pub fn new(shape: &Shape, key: &[Word], proof: &Proof<Bn254>, h: Fr) -> Option<Verification> {
-        Verification::make(shape, key, proof, h, |f| residue(f).map(|(c, factor)| (c, factor, false)))
+        Verification::make(shape, key, proof, h, |f| {
+            residue(f).map(|(c, factor)| (c, factor, false))
+        })
     }
 
-    /// Of any points, for a shape of few steps: with c to the power of the loop's own exponent, and the product times what
-    /// these flags say, honest or not. For tests.
+    /// Of any points, for a shape of few steps: with c to the power of the loop's own exponent, and
+    /// the product times what these flags say, honest or not. For tests.
     #[must_use]
-    pub fn of_few(shape: &Shape, key: &[Word], proof: &Proof<Bn254>, h: Fr, factor: [i64; 2]) -> Option<Verification> {
+    pub fn of_few(
+        shape: &Shape,
+        key: &[Word],
+        proof: &Proof<Bn254>,
+        h: Fr,
+        factor: [i64; 2],
+    ) -> Option<Verification> {
         let number = shape.lines.digits().iter().fold(1, |sum, digit| 2 * sum + i64::from(*digit));
         let root = |f| residue_of_few(f * residue::factor(factor), u64::try_from(number).ok()?);
         Verification::make(shape, key, proof, h, |f| Some((root(f)?, factor, false)))
@@ -131,20 +144,34 @@ impl Verification {
 
     /// Of a proof that verifies, with c times another element: for tests.
     #[must_use]
-    pub fn with_root(shape: &Shape, key: &[Word], proof: &Proof<Bn254>, h: Fr, by: Fq12) -> Option<Verification> {
-        Verification::make(shape, key, proof, h, |f| residue(f).map(|(c, factor)| (c * by, factor, false)))
+    pub fn with_root(
+        shape: &Shape,
+        key: &[Word],
+        proof: &Proof<Bn254>,
+        h: Fr,
+        by: Fq12,
+    ) -> Option<Verification> {
+        Verification::make(shape, key, proof, h, |f| {
+            residue(f).map(|(c, factor)| (c * by, factor, false))
+        })
     }
 
     /// Of a proof that does not verify, with c = 1: as near to a witness as one gets. For tests.
     #[must_use]
-    pub fn of_invalid(shape: &Shape, key: &[Word], proof: &Proof<Bn254>, h: Fr) -> Option<Verification> {
+    pub fn of_invalid(
+        shape: &Shape,
+        key: &[Word],
+        proof: &Proof<Bn254>,
+        h: Fr,
+    ) -> Option<Verification> {
         Verification::make(shape, key, proof, h, |_| Some((Fq12::ONE, [0; 2], false)))
     }
 
     /// Of no proof, with h = 0 as the circuit has it then.
     #[must_use]
     pub fn none(shape: &Shape, key: &[Word]) -> Option<Verification> {
-        let proof = Proof { a: G1Affine::generator(), b: G2Affine::generator(), c: G1Affine::generator() };
+        let proof =
+            Proof { a: G1Affine::generator(), b: G2Affine::generator(), c: G1Affine::generator() };
         Verification::make(shape, key, &proof, Fr::ZERO, |_| Some((Fq12::ONE, [0; 2], true)))
     }
 
@@ -162,7 +189,8 @@ impl Verification {
         let b = shape.lines_of(&proof.b)?;
         let gamma = shape.lines_of(&G2Affine::generator())?;
         let pair = |words: &[Word]| Fq2::new(words[0].value(), words[1].value());
-        let delta: Lines = key[12..key.len() - 34].chunks(4).map(|line| [pair(line), pair(&line[2..])]).collect();
+        let delta: Lines =
+            key[12..key.len() - 34].chunks(4).map(|line| [pair(line), pair(&line[2..])]).collect();
         let pairs = [(uv(&-proof.a), &b), ([u, v], &gamma), (uv(&proof.c), &delta)];
 
         let (_, product) = miller::values(&shape.lines, &pairs, [Fq12::ONE; 2]);
@@ -173,7 +201,9 @@ impl Verification {
         let mut words = [G1Points::words(&-proof.a), G1Points::words(&proof.c)].concat();
         words.extend(shape.lines.words(&proof.b)?);
         words.extend(sums);
-        words.extend([c, inverse].iter().chain(&values).flat_map(fp12::coefficients).map(Word::from));
+        words.extend(
+            [c, inverse].iter().chain(&values).flat_map(fp12::coefficients).map(Word::from),
+        );
         Some(Verification { shape: shape.clone(), key: key.to_vec(), comb, base, factor, words })
     }
 
@@ -185,7 +215,11 @@ impl Verification {
             base: self.base,
             factor: self.factor,
             points: [point(0, 1), point(roots - 1, roots - 2), point(4, 5)],
-            lines: words[20..].chunks(6).take(self.shape.lines.count()).flat_map(|line| line[..4].to_vec()).collect(),
+            lines: words[20..]
+                .chunks(6)
+                .take(self.shape.lines.count())
+                .flat_map(|line| line[..4].to_vec())
+                .collect(),
             key: self.key[..self.key.len() - 34].iter().map(T::word).collect(),
             roots: [words[roots..roots + 12].to_vec(), words[roots + 12..roots + 24].to_vec()],
             committed: words[roots + 24..].to_vec(),
@@ -207,11 +241,12 @@ impl Verification {
         out.extend(lines.relations(&words[8..sums]));
         out.extend(self.comb.relations(&words[sums..]));
         let mut next = values.iter();
-        let identities = self.terms(words, quotient).identities(lines, constants, z, &mut |definition| {
-            let value = next.next().unwrap_or(z).clone();
-            out.push(definition - value.clone());
-            value
-        });
+        let identities =
+            self.terms(words, quotient).identities(lines, constants, z, &mut |definition| {
+                let value = next.next().unwrap_or(z).clone();
+                out.push(definition - value.clone());
+                value
+            });
         (out, identities)
     }
 
@@ -225,11 +260,17 @@ impl Verification {
         let all = |count: usize| vec![Weight([0, 1, 0, 0]); count];
         let most = Verification { base: false, factor: [1; 2], ..self.clone() };
         let quotient = all(self.shape.lines.quotient_words());
-        let (relations, identities) =
-            most.relations(constants, &all(self.words.len()), &quotient, &Weight([0, 1, 0, 0]), &[]);
+        let (relations, identities) = most.relations(
+            constants,
+            &all(self.words.len()),
+            &quotient,
+            &Weight([0, 1, 0, 0]),
+            &[],
+        );
         // The loop counts every tangent as one with a line before.
         let exact = self.shape.lines.relations(&all(self.words.len())).len();
-        let others = relations[..6].iter().chain(&relations[6 + exact..]).chain(&identities.list).copied();
+        let others =
+            relations[..6].iter().chain(&relations[6 + exact..]).chain(&identities.list).copied();
         others.fold(self.shape.lines.weight(0) + identities.multiple, |sum, weight| sum + weight)
     }
 
@@ -253,8 +294,12 @@ impl Verification {
         let lines = &self.shape.lines;
         let constants = Constants::new(lines);
         let mut transcript = key_section(&self.key);
-        let words: Vec<Word> =
-            self.words.iter().enumerate().map(|(i, word)| attacker.word(Section::Points, i, *word)).collect();
+        let words: Vec<Word> = self
+            .words
+            .iter()
+            .enumerate()
+            .map(|(i, word)| attacker.word(Section::Points, i, *word))
+            .collect();
         let mut section = Word::elements(&words);
         section.extend(self.comb.packs());
         let flags = i64::from(self.base) + 2 * self.factor[0] + 4 * self.factor[1];
@@ -262,27 +307,39 @@ impl Verification {
         transcript.absorb(&section);
 
         let count = lines.digits().len().div_ceil(2) + 2;
-        let mut draw = |transcript: &mut Transcript, count: usize, section: Section| -> Vec<Limbs<4>> {
-            let elements = transcript.squeeze(count).into_iter().enumerate();
-            elements.map(|(i, element)| attacker.challenge(section, i, element.into_bigint())).collect()
-        };
+        let mut draw =
+            |transcript: &mut Transcript, count: usize, section: Section| -> Vec<Limbs<4>> {
+                let elements = transcript.squeeze(count).into_iter().enumerate();
+                elements
+                    .map(|(i, element)| attacker.challenge(section, i, element.into_bigint()))
+                    .collect()
+            };
         let rho = multipliers(&draw(&mut transcript, count.div_ceil(2), Section::Points), count);
-        let numbers: Vec<Fq> = rho.iter().map(|rho| number(&rho.at(&BigInt::from(1u64 << 32)))).collect();
+        let numbers: Vec<Fq> =
+            rho.iter().map(|rho| number(&rho.at(&BigInt::from(1u64 << 32)))).collect();
         let at: Vec<Fq> = words.iter().map(Word::value).collect();
         let (quotient, _) = miller::quotient(&self.terms(&at, &[]), lines, &constants, &numbers);
-        let quotient: Vec<Word> =
-            quotient.into_iter().enumerate().map(|(i, q)| attacker.word(Section::Quotient, i, q.into())).collect();
+        let quotient: Vec<Word> = quotient
+            .into_iter()
+            .enumerate()
+            .map(|(i, q)| attacker.word(Section::Quotient, i, q.into()))
+            .collect();
         transcript.absorb(&Word::elements(&quotient));
 
         let z = transcript.squeeze(1)[0].into_bigint();
         let z = random_word(attacker.challenge(Section::Quotient, 0, z));
         let mut values: Vec<Word> = Vec::new();
         let quotient_at: Vec<Fq> = quotient.iter().map(Word::value).collect();
-        self.terms(&at, &quotient_at).identities(lines, &constants, &z.value(), &mut |definition| {
-            let word = attacker.word(Section::Values, values.len(), definition.into());
-            values.push(word);
-            word.value()
-        });
+        self.terms(&at, &quotient_at).identities(
+            lines,
+            &constants,
+            &z.value(),
+            &mut |definition| {
+                let word = attacker.word(Section::Values, values.len(), definition.into());
+                values.push(word);
+                word.value()
+            },
+        );
         transcript.absorb(&Word::elements(&values));
 
         let mut terms = |words: &[Word], section: Section| {
@@ -293,12 +350,15 @@ impl Verification {
         let [points, quotients, at_z] =
             [(&words, Section::Points), (&quotient, Section::Quotient), (&values, Section::Values)]
                 .map(|(words, section)| terms(words, section));
-        let (relations, identities) = self.relations(&constants, &points, &quotients, &Polynomial::word(&z), &at_z);
+        let (relations, identities) =
+            self.relations(&constants, &points, &quotients, &Polynomial::word(&z), &at_z);
         let weighted = identities.list.into_iter().zip(rho).map(|(identity, rho)| rho * identity);
-        let last = weighted.fold(Polynomial::default() - identities.multiple, |sum, term| sum + term);
+        let last =
+            weighted.fold(Polynomial::default() - identities.multiple, |sum, term| sum + term);
         let weight = self.weight_of(&constants);
 
-        let limbs = |words: &[Word]| words.iter().flat_map(Word::limbs).map(Field::from_u64).collect();
+        let limbs =
+            |words: &[Word]| words.iter().flat_map(Word::limbs).map(Field::from_u64).collect();
         let inputs = Inputs(vec![
             ("factor", self.factor.map(|flag| Field::from_ark(&Fr::from(flag))).to_vec()),
             ("bit", self.comb.bits.iter().map(|bit| Field::from_u64(u64::from(*bit))).collect()),
@@ -311,14 +371,16 @@ impl Verification {
     }
 }
 
-/// What an attacker does differently; everything after each of his choices is computed from it. For tests.
+/// What an attacker does differently; everything after each of his choices is computed from it. For
+/// tests.
 pub trait Attacker {
     /// A word of a section, by its index.
     fn word(&mut self, _section: Section, _place: usize, honest: Word) -> Word {
         honest
     }
 
-    /// The limbs of a section's words, as coefficients: other ones than the transcript's packs stand for.
+    /// The limbs of a section's words, as coefficients: other ones than the transcript's packs
+    /// stand for.
     fn limbs(&mut self, _section: Section, _honest: &mut [Polynomial]) {}
 
     /// The number that the bits of an element spell which is drawn after a section.

@@ -39,8 +39,8 @@ impl Word {
         Limbs(self.0).into()
     }
 
-    /// What the transcript absorbs for the words of one section: bits 0 to 252 of each, then the bits 253, as many as
-    /// fit an element, 253, together.
+    /// What the transcript absorbs for the words of one section: bits 0 to 252 of each, then the
+    /// bits 253, as many as fit an element, 253, together.
     #[must_use]
     pub fn elements(words: &[Word]) -> Vec<Fr> {
         let low = (BigUint::from(1u8) << 253u32) - 1u8;

@@ -1,5 +1,5 @@
-//! Runs a witness program in Node, some fifty times as fast as in the interpreter. Node is there where circuits were compiled; without it the
-//! interpreter is used.
+//! Runs a witness program in Node, some fifty times as fast as in the interpreter. Node is there
+//! where circuits were compiled; without it the interpreter is used.
 
 use super::WitnessError;
 use crate::Inputs;
@@ -20,15 +20,24 @@ const STOPPED: i32 = 10;
 pub(super) fn signals(program: &Path, inputs: &Inputs) -> Option<Result<Vec<Fr>, WitnessError>> {
     let mut node = Command::new("node");
     node.args(["--input-type=module", "-e", SCRIPT]).arg(program);
-    let mut child = node.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().ok()?;
+    let mut child =
+        node.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().ok()?;
     // The script reads all of it before it writes anything.
     let given = child.stdin.take().map(|mut stdin| stdin.write_all(json(inputs).as_bytes()));
     let ended = child.wait_with_output().ok()?;
     match ended.status.code() {
-        Some(0) if matches!(given, Some(Ok(()))) => Some(ended.stdout.as_chunks().0.iter().map(element).collect()),
-        Some(code) if code == STOPPED.saturating_add(super::ASSERTION) => Some(Err(WitnessError::False)),
-        Some(code) if code > STOPPED => Some(Err(WitnessError::Stopped(code.saturating_sub(STOPPED)))),
-        Some(2) => Some(Err(WitnessError::Inputs(String::from_utf8_lossy(&ended.stderr).into_owned()))),
+        Some(0) if matches!(given, Some(Ok(()))) => {
+            Some(ended.stdout.as_chunks().0.iter().map(element).collect())
+        }
+        Some(code) if code == STOPPED.saturating_add(super::ASSERTION) => {
+            Some(Err(WitnessError::False))
+        }
+        Some(code) if code > STOPPED => {
+            Some(Err(WitnessError::Stopped(code.saturating_sub(STOPPED))))
+        }
+        Some(2) => {
+            Some(Err(WitnessError::Inputs(String::from_utf8_lossy(&ended.stderr).into_owned())))
+        }
         // Too old, killed, or out of memory.
         _ => None,
     }
@@ -43,7 +52,8 @@ fn element(bytes: &[u8; 32]) -> Result<Fr, WitnessError> {
 /// Names and hex numbers need no escapes.
 fn json(inputs: &Inputs) -> String {
     let quoted = |value: &Field| {
-        let digits: Vec<String> = value.as_bytes().iter().map(|byte| format!("{byte:02x}")).collect();
+        let digits: Vec<String> =
+            value.as_bytes().iter().map(|byte| format!("{byte:02x}")).collect();
         format!("\"{}\"", digits.concat())
     };
     let given = inputs.0.iter().filter(|(_, values)| !values.is_empty());

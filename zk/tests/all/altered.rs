@@ -1,20 +1,25 @@
-//! Honest witnesses of the Groth16 verifier's circuits with one thing altered as an attacker would, and everything after it
-//! computed anew: some constraint must be against each. `scripts/test constraints --altered` runs a hundred thousand of them.
+//! Honest witnesses of the Groth16 verifier's circuits with one thing altered as an attacker would,
+//! and everything after it computed anew: some constraint must be against each.
+//! `scripts/test constraints --altered` runs a hundred thousand of them.
 //!
-//! **What is computed from what.** Hints that are inputs come from `smt_zk::verifier`, altered at one index and then closed as
-//! an honest prover closes them: transcript, challenges, quotient, carries. Inner signals come from the constraints alone, by
+//! **What is computed from what.** Hints that are inputs come from `smt_zk::verifier`, altered at
+//! one index and then closed as an honest prover closes them: transcript, challenges, quotient,
+//! carries. Inner signals come from the constraints alone, by
 //! [`Solver`]: each from a constraint that has no other unknown, and nothing stops where a constraint does not hold. A constraint that gave its signal
 //! holds by construction; all others are assertions, and some of them must fail.
 //!
-//! **Why that finds signals that are bound too little.** A solver that reads constraints and not sources knows no `<--`. Where a constraint is
-//! missing, its signal has to come from one that was an assertion, if only from the equation that closes all: then nothing is
-//! left to fail, and the attempt is accepted. Or no constraint gives the signal, and [`Solver::new`] finds no order. `planted.rs` takes
-//! constraints out and weakens bounds, one kind after another, and wants an accepted attempt each time.
+//! **Why that finds signals that are bound too little.** A solver that reads constraints and not
+//! sources knows no `<--`. Where a constraint is missing, its signal has to come from one that was
+//! an assertion, if only from the equation that closes all: then nothing is left to fail, and the
+//! attempt is accepted. Or no constraint gives the signal, and [`Solver::new`] finds no order.
+//! `planted.rs` takes constraints out and weakens bounds, one kind after another, and wants an
+//! accepted attempt each time.
 //!
-//! **What it cannot see.** A signal that two values fit where the solver takes the honest one: `circuits/test` looks for those, with
-//! the Jacobian of the constraints. Freedom that no attempt here uses, such as a bound that is weaker and still strong enough, or a
-//! few bits that no challenge depends on. Mistakes that the native formulas share with the circuit: `tests/verifier` holds
-//! those against ark-groth16.
+//! **What it cannot see.** A signal that two values fit where the solver takes the honest one:
+//! `circuits/test` looks for those, with the Jacobian of the constraints. Freedom that no attempt
+//! here uses, such as a bound that is weaker and still strong enough, or a few bits that no
+//! challenge depends on. Mistakes that the native formulas share with the circuit: `tests/verifier`
+//! holds those against ark-groth16.
 
 mod claims;
 mod equation;
@@ -45,8 +50,8 @@ use std::time::Instant;
 enum Kind {
     /// Nothing: must be accepted.
     Honest,
-    /// Words + p: the same classes, and must be accepted. Harmless, since all claims are congruences and what is hashed is the
-    /// word.
+    /// Words + p: the same classes, and must be accepted. Harmless, since all claims are
+    /// congruences and what is hashed is the word.
     Representative,
     /// A word plus or minus 1, negated, 0, or any other.
     Word,
@@ -72,7 +77,8 @@ enum Kind {
     BitOfTwo,
     /// A challenge's bits spell its element + r.
     OtherDecomposition,
-    /// What is an attack on one template alone: no points, other points, slopes of other lines, digits, roots of unity.
+    /// What is an attack on one template alone: no points, other points, slopes of other lines,
+    /// digits, roots of unity.
     Own,
 }
 
@@ -106,7 +112,8 @@ enum Bits {
     Own,
     /// Those of the second number instead of the first one's.
     Spell(BigInt<4>, BigInt<4>),
-    /// In one of the numbers that are taken apart, from an index on: the first pair x, 1 becomes x + 2, 0.
+    /// In one of the numbers that are taken apart, from an index on: the first pair x, 1 becomes
+    /// x + 2, 0.
     Two(usize, usize),
 }
 
@@ -135,8 +142,8 @@ trait Source: Sync {
     fn attempt(&self, kind: Kind, random: &mut Random) -> Attempt;
 }
 
-/// Runs attempts 0 to `count` of a seed; prints how many of each kind there were, and panics with what replays one that went
-/// wrong. `report` shows how far it is.
+/// Runs attempts 0 to `count` of a seed; prints how many of each kind there were, and panics with
+/// what replays one that went wrong. `report` shows how far it is.
 fn run(instance: &Instance, seed: u64, count: u64, report: bool) {
     let (done, start) = (AtomicU64::new(0), Instant::now());
     let one = |index: u64| {
@@ -156,8 +163,10 @@ fn run(instance: &Instance, seed: u64, count: u64, report: bool) {
     for (kind, is_true, _) in &all {
         kinds.entry(*kind).or_default()[usize::from(*is_true)] += 1;
     }
-    let text: Vec<String> =
-        kinds.iter().map(|(kind, [refused, accepted])| format!("{kind:?} {refused}+{accepted}")).collect();
+    let text: Vec<String> = kinds
+        .iter()
+        .map(|(kind, [refused, accepted])| format!("{kind:?} {refused}+{accepted}"))
+        .collect();
     println!(
         "{}, seed {seed}: {count} in {} s; refused+accepted: {}",
         instance.name,
@@ -166,7 +175,8 @@ fn run(instance: &Instance, seed: u64, count: u64, report: bool) {
     );
     if let Some(index) = all.iter().find_map(|(_, _, wrong)| *wrong) {
         panic!(
-            "{0}: to see it again: SMT_SEED={seed} SMT_REPLAY={0}/{index} scripts/test constraints --altered",
+            "{0}: to see it again: SMT_SEED={seed} SMT_REPLAY={0}/{index} scripts/test \
+             constraints --altered",
             instance.name
         );
     }
@@ -230,7 +240,12 @@ fn altered_witnesses_of_a_step_are_refused() {
     let first = network.first_steps().remove(0);
     network.cut(0, &[(1, 10)], &[]);
     let step = network.step_after(&first);
-    run_whole("step-3-3-2", &network, &step.statement(&network.keys).unwrap(), step.previous.as_slice());
+    run_whole(
+        "step-3-3-2",
+        &network,
+        &step.statement(&network.keys).unwrap(),
+        step.previous.as_slice(),
+    );
 }
 
 /// `SMT_WHOLE` on a `Join`, spread over its three verifiers.
@@ -239,12 +254,20 @@ fn altered_witnesses_of_a_step_are_refused() {
 fn altered_witnesses_of_a_join_are_refused() {
     let mut network = Network::new(4, 3, 1000);
     network.cut(0, &[(80, 10)], &[]);
-    let join = Join { children: [0, 1, 2].map(|trit| network.proof_of(ShardAddress::ROOT.child(trit).unwrap())) };
+    let join = Join {
+        children: [0, 1, 2].map(|trit| network.proof_of(ShardAddress::ROOT.child(trit).unwrap())),
+    };
     run_whole("join", &network, &join.statement(&network.keys).unwrap(), &join.children);
 }
 
-/// Attempts on a circuit that networks are proven with. `embedded`: the proofs that the statement verifies.
-fn run_whole(name: &'static str, network: &Network, statement: &Statement, embedded: &[TriangleProof]) {
+/// Attempts on a circuit that networks are proven with. `embedded`: the proofs that the statement
+/// verifies.
+fn run_whole(
+    name: &'static str,
+    network: &Network,
+    statement: &Statement,
+    embedded: &[TriangleProof],
+) {
     let (seed, count) = (number("SMT_SEED", 1), number("SMT_WHOLE", 200));
     let replay = std::env::var("SMT_REPLAY").ok();
     if replay.as_ref().is_some_and(|text| !text.starts_with(name)) {
@@ -252,7 +275,10 @@ fn run_whole(name: &'static str, network: &Network, statement: &Statement, embed
         return;
     }
     let verifier = |proof: &TriangleProof| {
-        Proofs::whole(&network.trapdoor(proof.triangle), network.keys.public_input(&proof.claim).to_ark())
+        Proofs::whole(
+            &network.trapdoor(proof.triangle),
+            network.keys.public_input(&proof.claim).to_ark(),
+        )
     };
     let source = Embedded::new(statement.inputs.clone(), embedded.iter().map(verifier).collect());
     let instance = Instance::new(name, &file(name), &source);

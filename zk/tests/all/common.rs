@@ -11,8 +11,8 @@ use smt_types::hierarchy::root_over;
 use smt_types::report::SourceCount;
 pub use smt_types::signer::Keys;
 use smt_types::{
-    Address, Amount, Committee, CutValue, DenseTime, Digest, Domain, Epoch, Genesis, Lamport, NetworkId, Payment,
-    ReplicaIndex, Seq, ShardAddress, SignedPayment, SnapshotHeader, hash,
+    Address, Amount, Committee, CutValue, DenseTime, Digest, Domain, Epoch, Genesis, Lamport,
+    NetworkId, Payment, ReplicaIndex, Seq, ShardAddress, SignedPayment, SnapshotHeader, hash,
 };
 use smt_zk::{Inputs, Origin, Statement, Step, Update};
 use std::collections::BTreeMap;
@@ -22,7 +22,8 @@ mod store;
 
 pub const NETWORK: NetworkId = NetworkId(7);
 
-/// One shard: its ledger, what that has written, its committee's secrets, and one account with money.
+/// One shard: its ledger, what that has written, its committee's secrets, and one account with
+/// money.
 pub struct Shard {
     pub ledger: ShardLedger,
     pub(crate) rows: store::Store,
@@ -70,21 +71,25 @@ impl Network {
         let all = || ShardAddress::all(level);
         let owners = owners(level);
         let owner = |shard| SecretKey::from_seed(owners[&shard]);
-        let mut accounts: Vec<_> = all().map(|shard| (owner(shard).public().address(), Amount(funds))).collect();
+        let mut accounts: Vec<_> =
+            all().map(|shard| (owner(shard).public().address(), Amount(funds))).collect();
         accounts.sort();
-        let committee =
-            |shard: ShardAddress| keys(shard.index(), replicas, 1).iter().map(Keys::prove).collect::<Vec<_>>();
+        let committee = |shard: ShardAddress| {
+            keys(shard.index(), replicas, 1).iter().map(Keys::prove).collect::<Vec<_>>()
+        };
         let genesis = Genesis::development(
             NETWORK,
             level,
-            Bounded::new(all().map(|shard| Bounded::new(committee(shard)).unwrap()).collect()).unwrap(),
+            Bounded::new(all().map(|shard| Bounded::new(committee(shard)).unwrap()).collect())
+                .unwrap(),
             Bounded::new(accounts).unwrap(),
         );
         let committees = genesis.check().unwrap();
         let state = GenesisState::build(&genesis, &committees).unwrap();
         let [step, join] = [1, 2].map(|seed| Trapdoor::new(seed).bytes());
         let tiling = Tiling::new(level, replicas.into()).unwrap();
-        let verifying = smt_zk::Keys::new(tiling, &step, tiling.has_joins().then_some(&join)).unwrap();
+        let verifying =
+            smt_zk::Keys::new(tiling, &step, tiling.has_joins().then_some(&join)).unwrap();
         let origin = Origin::new(&genesis, &state, &verifying);
         assert_eq!(origin.hash(), state.hash_with(&genesis, &verifying.hash()));
         let shards = all().zip(state.headers.clone()).map(|(shard, header)| Shard {
@@ -95,7 +100,13 @@ impl Network {
             header,
             owner: owner(shard),
         });
-        Network { origin, keys: verifying, genesis: state.headers, committees, shards: shards.collect() }
+        Network {
+            origin,
+            keys: verifying,
+            genesis: state.headers,
+            committees,
+            shards: shards.collect(),
+        }
     }
 
     /// The secrets of the key for a triangle's proofs.
@@ -105,8 +116,14 @@ impl Network {
 
     /// What the light client says of a file.
     pub fn verify(&self, file: &[u8]) -> Result<smt_verify::Verified, smt_verify::Refused> {
-        let key = smt_verify::VerifyingKey::read(&self.trapdoor(ShardAddress::ROOT).bytes()).unwrap();
-        smt_verify::verify_under(&key, self.keys.hash().as_bytes(), file, self.origin.hash().as_bytes())
+        let key =
+            smt_verify::VerifyingKey::read(&self.trapdoor(ShardAddress::ROOT).bytes()).unwrap();
+        smt_verify::verify_under(
+            &key,
+            self.keys.hash().as_bytes(),
+            file,
+            self.origin.hash().as_bytes(),
+        )
     }
 
     /// A valid proof of any claim.
@@ -127,7 +144,9 @@ impl Network {
             let origin = root_over(&self.genesis[tiling.indices(triangle)]).unwrap();
             Claim::of_headers(tiling, origin, &self.headers()[tiling.indices(triangle)], true)
         } else {
-            Claim::join([0, 1, 2].map(|trit| self.proof_of(triangle.child(trit).unwrap()).claim).each_ref())
+            Claim::join(
+                [0, 1, 2].map(|trit| self.proof_of(triangle.child(trit).unwrap()).claim).each_ref(),
+            )
         };
         self.forge(triangle, claim.unwrap())
     }
@@ -135,7 +154,8 @@ impl Network {
     /// The `Step` of each triangle from genesis to the present headers.
     pub fn first_steps(&self) -> Vec<Step> {
         let tiling = self.keys.tiling();
-        let first = |triangle| self.step(triangle, None, self.genesis[tiling.indices(triangle)].to_vec());
+        let first =
+            |triangle| self.step(triangle, None, self.genesis[tiling.indices(triangle)].to_vec());
         ShardAddress::all(tiling.step_level()).map(first).collect()
     }
 
@@ -145,7 +165,12 @@ impl Network {
         self.step(before.triangle, Some(previous), before.headers())
     }
 
-    fn step(&self, triangle: ShardAddress, previous: Option<TriangleProof>, old: Vec<SnapshotHeader>) -> Step {
+    fn step(
+        &self,
+        triangle: ShardAddress,
+        previous: Option<TriangleProof>,
+        old: Vec<SnapshotHeader>,
+    ) -> Step {
         let pairs = old.iter().zip(&self.shards[self.keys.tiling().indices(triangle)]);
         let changed = pairs.filter(|(old, shard)| **old != shard.header);
         let updates = changed.map(|(_, shard)| self.update(shard.header.clone())).collect();
@@ -156,7 +181,11 @@ impl Network {
     pub fn update(&self, header: SnapshotHeader) -> Update {
         let shard = header.shard.index() as usize;
         let committee = self.committees[shard].clone();
-        Update { signatures: sign(&header, &committee, &self.shards[shard].keys), header, committee }
+        Update {
+            signatures: sign(&header, &committee, &self.shards[shard].keys),
+            header,
+            committee,
+        }
     }
 
     pub fn headers(&self) -> Vec<SnapshotHeader> {
@@ -174,15 +203,26 @@ impl Network {
 
     fn payment(&mut self, payer: usize, payee: Address, amount: u64) -> SignedPayment {
         let shard = &mut self.shards[payer];
-        let payment = Payment::new(NETWORK, shard.owner.public(), Seq(shard.paid.len() as u64), payee, Amount(amount));
+        let payment = Payment::new(
+            NETWORK,
+            shard.owner.public(),
+            Seq(shard.paid.len() as u64),
+            payee,
+            Amount(amount),
+        );
         let signed = payment.sign(&shard.owner);
         shard.paid.push(signed.clone());
         signed
     }
 
-    /// The next epoch of `own`: payments (shard paid, amount) join it, and all credits in the outboxes of `sources`. The
-    /// header with the signatures of the last q replicas.
-    pub fn cut(&mut self, own: usize, payments: &[(usize, u64)], sources: &[usize]) -> CertifiedHeader {
+    /// The next epoch of `own`: payments (shard paid, amount) join it, and all credits in the
+    /// outboxes of `sources`. The header with the signatures of the last q replicas.
+    pub fn cut(
+        &mut self,
+        own: usize,
+        payments: &[(usize, u64)],
+        sources: &[usize],
+    ) -> CertifiedHeader {
         let payments: Vec<SignedPayment> = payments
             .iter()
             .map(|(payee, amount)| {
@@ -194,10 +234,17 @@ impl Network {
         let (mut consumed, mut credits) = (Vec::new(), Vec::new());
         for source in sources {
             let source = &self.shards[*source];
-            let with =
-                |number| smt_consensus::stored::parcel(&source.rows, smt_consensus::Column::Outbox, here, number);
+            let with = |number| {
+                smt_consensus::stored::parcel(
+                    &source.rows,
+                    smt_consensus::Column::Outbox,
+                    here,
+                    number,
+                )
+            };
             let first = with(self.shards[own].ledger.cursor(source.header.shard).count);
-            let parcels: Vec<_> = std::iter::successors(first, |parcel| with(parcel.after().count)).collect();
+            let parcels: Vec<_> =
+                std::iter::successors(first, |parcel| with(parcel.after().count)).collect();
             consumed.push(SourceCount {
                 source: source.header.shard,
                 count: source.ledger.outbox(here).count,
@@ -218,7 +265,9 @@ impl Network {
             consumed: Bounded::new(consumed).unwrap(),
             lamport: Lamport(last.lamport.0 + 11),
             dense: DenseTime {
-                time_us: 1_770_000_000_000_000.max(last.dense.time_us) + u64::from(here.index()) + 5,
+                time_us: 1_770_000_000_000_000.max(last.dense.time_us)
+                    + u64::from(here.index())
+                    + 5,
                 shard: here.index(),
                 replica: 1,
                 counter: 40 - u32::try_from(last.epoch.0).unwrap(),
@@ -259,7 +308,8 @@ pub fn sign(header: &SnapshotHeader, committee: &Committee, keys: &[Keys]) -> Ve
     signers.map(|(i, keys)| header.sign(ReplicaIndex(u8::try_from(i).unwrap()), keys)).collect()
 }
 
-/// Compares a file of `circuits/vectors` with what it should hold. With `SMT_WRITE_VECTORS` set, writes it first.
+/// Compares a file of `circuits/vectors` with what it should hold. With `SMT_WRITE_VECTORS` set,
+/// writes it first.
 pub fn check_vectors(name: &str, text: &str) {
     let file = format!("{}/../circuits/vectors/{name}", env!("CARGO_MANIFEST_DIR"));
     if std::env::var_os("SMT_WRITE_VECTORS").is_some() {

@@ -1,5 +1,6 @@
-//! Proof files and account paths under `smt-verify`, made from real ledgers' cuts. Their proofs are made with the keys' secrets,
-//! because these tests are about bytes, keys and paths, not about circuits.
+//! Proof files and account paths under `smt-verify`, made from real ledgers' cuts. Their proofs are
+//! made with the keys' secrets, because these tests are about bytes, keys and paths, not about
+//! circuits.
 
 use crate::common::{self, Keys, Network};
 use crate::trapdoor::Trapdoor;
@@ -16,11 +17,12 @@ use smt_types::hierarchy::global_root;
 use smt_types::payment::{MAX_MEMO_BYTES, check_form};
 use smt_types::seat::SeatChange;
 use smt_types::{
-    Address, Amount, Bounded, Canonical as _, Epoch, HandOver, RealChecker, ReplicaIndex, ShardAddress, SignedPayment,
-    SnapshotHeader, Succession,
+    Address, Amount, Bounded, Canonical as _, Epoch, HandOver, RealChecker, ReplicaIndex,
+    ShardAddress, SignedPayment, SnapshotHeader, Succession,
 };
 use smt_verify::{
-    Account, KeyError, LinkError, MaxGap, Path, PathError, Payment, ProofFile, Refused, Turnover, Verified, audit,
+    Account, KeyError, LinkError, MaxGap, Path, PathError, Payment, ProofFile, Refused, Turnover,
+    Verified, audit,
 };
 use smt_zk::Origin;
 use std::sync::Arc;
@@ -47,11 +49,20 @@ fn place(network: &Network) -> light::Place {
     light::Place::among(&network.headers(), network.shards[0].header.shard).unwrap()
 }
 
-/// Checks files for the network's genesis hash, under its keys. It allows any gap, because the tests leave shards at genesis.
+/// Checks files for the network's genesis hash, under its keys. It allows any gap, because the
+/// tests leave shards at genesis.
 fn reader(network: &Network) -> impl Fn(&[u8]) -> Result<Verified, Refused> + use<> {
     let key = smt_verify::VerifyingKey::read(&network.trapdoor(TOP).bytes()).unwrap();
     let (keys, genesis) = (network.keys.hash(), network.origin.hash());
-    move |file| smt_verify::verify_under_within(&key, keys.as_bytes(), file, genesis.as_bytes(), MaxGap::ANY)
+    move |file| {
+        smt_verify::verify_under_within(
+            &key,
+            keys.as_bytes(),
+            file,
+            genesis.as_bytes(),
+            MaxGap::ANY,
+        )
+    }
 }
 
 #[test]
@@ -77,14 +88,16 @@ fn a_proof_file_is_refused_with_any_bit_flipped_and_for_another_genesis() {
     assert_eq!(smt_verify::verify_development(&file, &state.genesis), Err(Refused::OtherKey));
 }
 
-/// Whoever knows a key's secrets proves any state under it, also one that names a foreign genesis. That this genesis hash commits to the
-/// key is what the forger cannot show.
+/// Whoever knows a key's secrets proves any state under it, also one that names a foreign genesis.
+/// That this genesis hash commits to the key is what the forger cannot show.
 #[test]
 fn a_genesis_hash_is_that_of_one_key() {
     let (mut network, file) = proven();
-    let (mut forged, mut richer) = (ProofFile::from_bytes(&file).unwrap(), ProofFile::from_bytes(&file).unwrap());
+    let (mut forged, mut richer) =
+        (ProofFile::from_bytes(&file).unwrap(), ProofFile::from_bytes(&file).unwrap());
     richer.state.supply += 1;
-    richer.proof = bytes(&network.trapdoor(TOP).prove(richer.claim().unwrap(), 1)).try_into().unwrap();
+    richer.proof =
+        bytes(&network.trapdoor(TOP).prove(richer.claim().unwrap(), 1)).try_into().unwrap();
     assert_eq!(reader(&network)(&richer.to_bytes()), Err(Refused::Opening));
     // The same network, but its genesis hash has other keys.
     network.origin.keys = Field::from_u64(1);
@@ -111,15 +124,21 @@ fn a_valid_proof_is_refused_unless_its_claim_is_global() {
     assert_eq!(refusal(|claim| claim.flows[5][1].received = 1), Some(Refused::Proof));
 }
 
-/// The account of a network's only shard, as if that shard were one of 3^`level`, with made-up flows and neighbours: the root and the path.
+/// The account of a network's only shard, as if that shard were one of 3^`level`, with made-up
+/// flows and neighbours: the root and the path.
 fn among_others(network: &Network, level: u8) -> (Field, Vec<u8>) {
     let (alone, shard) = (&network.shards[0].header, network.owner(0).shard(level));
     let entries = (1..=251u8).cycle().take(80 * usize::from(level));
     let clock: Vec<u8> = u32::from(level).to_le_bytes().into_iter().chain(entries).collect();
-    let header = SnapshotHeader { shard, levels: SierpinskiClock::from_bytes(&clock, 1000).unwrap(), ..alone.clone() };
+    let header = SnapshotHeader {
+        shard,
+        levels: SierpinskiClock::from_bytes(&clock, 1000).unwrap(),
+        ..alone.clone()
+    };
     let (mut root, mut path) = (header.poseidon(), [vec![1], header.to_bytes()].concat());
     for height in 0..u32::from(level) {
-        let mut children = [10, 20].map(|number| Field::from_u64((number + height).into())).to_vec();
+        let mut children =
+            [10, 20].map(|number| Field::from_u64((number + height).into())).to_vec();
         path.extend(children.iter().flat_map(|sibling| *sibling.as_bytes()));
         children.insert((shard.index() / 3u32.pow(height) % 3) as usize, root);
         root = poseidon(&[children[0], children[1], children[2]]);
@@ -133,21 +152,30 @@ fn an_account_is_shown_at_every_height_with_only_one_padding_and_one_key() {
     let mut network = Network::new(0, 3, 1000);
     network.cut(0, &[], &[]);
     let (alone, [step, join]) = (network.proof().claim, [1, 2].map(Trapdoor::new));
-    for (level, replicas) in (0..=9).map(|level| (level, 3)).chain([0, 1, 2, 3, 8].map(|level| (level, 9))) {
+    for (level, replicas) in
+        (0..=9).map(|level| (level, 3)).chain([0, 1, 2, 3, 8].map(|level| (level, 9)))
+    {
         let tiling = Tiling::new(level, replicas).unwrap();
         let join_key = tiling.has_joins().then(|| join.bytes());
         network.keys = smt_zk::Keys::new(tiling, &step.bytes(), join_key.as_deref()).unwrap();
         network.origin = Origin { tiling, keys: network.keys.hash(), ..network.origin.clone() };
         let (check, (root, path)) = (reader(&network), among_others(&network, level));
-        let file = network.origin.proof_file(&network.forge(TOP, Claim { root, ..alone.clone() })).unwrap();
+        let file = network
+            .origin
+            .proof_file(&network.forge(TOP, Claim { root, ..alone.clone() }))
+            .unwrap();
         let Path { header, shown, .. } = check(&[&file[..], &path].concat()).unwrap().path.unwrap();
         assert_eq!((header.level, shown.account().unwrap().entry), (level, Some((1000, 0))));
         let (_, of_other_height) = among_others(&network, (level + 1) % 10);
-        assert_eq!(check(&[&file[..], &of_other_height].concat()), Err(Refused::Path(PathError::Root)));
+        assert_eq!(
+            check(&[&file[..], &of_other_height].concat()),
+            Err(Refused::Path(PathError::Root))
+        );
 
         let file = ProofFile::from_bytes(&file).unwrap();
         for padding in (0..=u8::MAX).filter(|padding| *padding != file.opening.padding) {
-            let other = ProofFile { opening: smt_verify::Opening { padding, ..file.opening }, ..file };
+            let other =
+                ProofFile { opening: smt_verify::Opening { padding, ..file.opening }, ..file };
             assert!(check(&other.to_bytes()).is_err(), "level {level}, padding {padding}");
         }
         let other_key = if tiling.has_joins() { step } else { join };
@@ -163,7 +191,9 @@ fn a_path_is_refused_if_its_header_is_much_newer_than_the_oldest() {
     network.cut(0, &[], &[]);
     let (alone, [step, join]) = (network.proof().claim, [1, 2].map(Trapdoor::new));
     let time_us = network.shards[0].header.dense.time_us;
-    for (level, usual_us) in [(1, 60 * SECOND), (2, 60 * SECOND), (3, 1800 * SECOND), (9, 1800 * SECOND)] {
+    for (level, usual_us) in
+        [(1, 60 * SECOND), (2, 60 * SECOND), (3, 1800 * SECOND), (9, 1800 * SECOND)]
+    {
         let tiling = Tiling::new(level, 3).unwrap();
         let join_key = tiling.has_joins().then(|| join.bytes());
         network.keys = smt_zk::Keys::new(tiling, &step.bytes(), join_key.as_deref()).unwrap();
@@ -176,8 +206,14 @@ fn a_path_is_refused_if_its_header_is_much_newer_than_the_oldest() {
         let key = smt_verify::VerifyingKey::read(&network.trapdoor(TOP).bytes()).unwrap();
         let (keys, genesis) = (network.keys.hash(), network.origin.hash());
         let within = |oldest_us: u64, max_gap: MaxGap| {
-            smt_verify::verify_under_within(&key, keys.as_bytes(), &file(oldest_us), genesis.as_bytes(), max_gap)
-                .map(|verified| (verified.time_us, verified.state.oldest_us))
+            smt_verify::verify_under_within(
+                &key,
+                keys.as_bytes(),
+                &file(oldest_us),
+                genesis.as_bytes(),
+                max_gap,
+            )
+            .map(|verified| (verified.time_us, verified.state.oldest_us))
         };
         for (max_gap, max_us) in [
             (MaxGap::DEFAULT, usual_us),
@@ -187,10 +223,16 @@ fn a_path_is_refused_if_its_header_is_much_newer_than_the_oldest() {
         ] {
             let (allowed, oldest_us) = (time_us - max_us, time_us - max_us - 1);
             assert_eq!(within(allowed, max_gap), Ok((time_us, allowed)));
-            assert_eq!(within(oldest_us, max_gap), Err(Refused::Gap { time_us, oldest_us, max_us }));
+            assert_eq!(
+                within(oldest_us, max_gap),
+                Err(Refused::Gap { time_us, oldest_us, max_us })
+            );
         }
         // Another shard is still at genesis.
-        assert_eq!(network.verify(&file(0)), Err(Refused::Gap { time_us, oldest_us: 0, max_us: usual_us }));
+        assert_eq!(
+            network.verify(&file(0)),
+            Err(Refused::Gap { time_us, oldest_us: 0, max_us: usual_us })
+        );
         assert_eq!(within(0, MaxGap::ANY), Ok((time_us, 0)));
     }
 }
@@ -238,10 +280,16 @@ fn an_account_is_shown_under_the_proven_root_and_nothing_else_is() {
     let trie = ledger.accounts_at(Epoch(3)).unwrap().build().unwrap();
     let newest = trie.account_proof(&address);
     assert_eq!(Some(&newest), ledger.account_proof(&address).as_ref());
-    assert_eq!(check(&with(&newest, &address, &trie.sums(&address))), Err(Refused::Path(PathError::State)));
+    assert_eq!(
+        check(&with(&newest, &address, &trie.sums(&address))),
+        Err(Refused::Path(PathError::State))
+    );
     // Without what shows that balances add up.
     let trie = ledger.accounts_at(Epoch(1)).unwrap().build().unwrap();
-    assert_eq!(check(&with(&trie.account_proof(&address), &address, &[])), Err(Refused::Path(PathError::Sums)));
+    assert_eq!(
+        check(&with(&trie.account_proof(&address), &address, &[])),
+        Err(Refused::Path(PathError::Sums))
+    );
     assert!(ledger.accounts_at(Epoch(4)).is_none());
     // An account of another shard is not absent here: this shard has nothing to say about it.
     let foreign = network.owner(1);
@@ -255,11 +303,21 @@ fn follow(network: &Network, path: &[u8]) -> Result<Path, PathError> {
 }
 
 /// The path to a payment of the first shard's owner, of which the cut of `epoch` has these.
-fn payment_path(network: &Network, paid: &SignedPayment, epoch: u64, kept: &[SignedPayment]) -> Vec<u8> {
+fn payment_path(
+    network: &Network,
+    paid: &SignedPayment,
+    epoch: u64,
+    kept: &[SignedPayment],
+) -> Vec<u8> {
     let (shard, now) = (&network.shards[0], network.shards[0].header.epoch);
-    let entry = |paid: &SignedPayment| Entry { slot: paid.payment.slot(), fate: Fate::Payment(paid.payment.id()) };
-    let transactions = Transactions::new(Epoch(epoch), &kept.iter().map(entry).collect::<Vec<_>>()).unwrap();
-    let proof = transactions.prove(&paid.payment.slot(), &StoredHistory::new(&shard.rows, now)).unwrap();
+    let entry = |paid: &SignedPayment| Entry {
+        slot: paid.payment.slot(),
+        fate: Fate::Payment(paid.payment.id()),
+    };
+    let transactions =
+        Transactions::new(Epoch(epoch), &kept.iter().map(entry).collect::<Vec<_>>()).unwrap();
+    let proof =
+        transactions.prove(&paid.payment.slot(), &StoredHistory::new(&shard.rows, now)).unwrap();
     let parts = shard.ledger.parts_at(now).unwrap();
     light::payment(&place(network), &parts, paid, &proof).unwrap()
 }
@@ -285,16 +343,20 @@ fn with_succession(replicas: u8) -> (Network, Succession) {
     (network, succession)
 }
 
-/// A cut of the first shard that closes its committee: seat 0 gets the keys of `seed`. Returns the account in that cut.
+/// A cut of the first shard that closes its committee: seat 0 gets the keys of `seed`. Returns the
+/// account in that cut.
 fn replace_seat(network: &mut Network, succession: &mut Succession, seed: u8, from: u64) -> Path {
     network.cut(0, &[], &[]);
     let (keys, old, shard) = (Keys::of([seed; 32]), &network.committees[0], &mut network.shards[0]);
-    let change = SeatChange { seat: ReplicaIndex(0), old: old.members()[0].ed25519, new: keys.prove() };
+    let change =
+        SeatChange { seat: ReplicaIndex(0), old: old.members()[0].ed25519, new: keys.prove() };
     let next = succession.after(&change, Epoch(shard.header.epoch.0 + 1)).unwrap();
     shard.header.next = next.element();
     let signatures = Bounded::truncated(common::sign(&shard.header, old, &shard.keys));
     let members = Bounded::truncated(next.members().to_vec());
-    succession.push(&HandOver { header: shard.header.clone(), signatures, members }, &RealChecker).unwrap();
+    succession
+        .push(&HandOver { header: shard.header.clone(), signatures, members }, &RealChecker)
+        .unwrap();
     let closing = follow(network, &linked_path(network, succession, from)).unwrap();
     network.shards[0].header.committee = next.element();
     (network.shards[0].keys[0], network.committees[0]) = (keys, next);
@@ -311,8 +373,8 @@ fn a_link_is_refused_unless_the_history_begins_with_the_earlier_one() {
         fork.cut(0, if epoch == 4 { &[] } else { &[(1, 10)] }, &[]);
         states.push(follow(&network, &account_path(&network)).unwrap());
         for (from, earlier) in (0..).zip(&states) {
-            let [kept, lost] =
-                [&network, &fork].map(|network| follow(network, &linked_path(network, &succession, from)).unwrap());
+            let [kept, lost] = [&network, &fork]
+                .map(|network| follow(network, &linked_path(network, &succession, from)).unwrap());
             assert_eq!(kept.follows(earlier), Ok(()));
             let expected = match from {
                 0..4 => Ok(()),
@@ -326,7 +388,8 @@ fn a_link_is_refused_unless_the_history_begins_with_the_earlier_one() {
     assert_eq!(states[4].follows(&states[9]), Err(LinkError::Older { earlier: 9, epoch: 4 }));
     // The true history's link does not fit the fork's state.
     let history = StoredHistory::new(&network.shards[0].rows, Epoch(9));
-    let borrowed = [light::link(&history, &succession, Epoch(5)).unwrap(), account_path(&fork)].concat();
+    let borrowed =
+        [light::link(&history, &succession, Epoch(5)).unwrap(), account_path(&fork)].concat();
     assert_eq!(follow(&fork, &borrowed), Err(PathError::Consistency));
     let mut elsewhere = states[4].clone();
     elsewhere.header.index = 1;
@@ -345,7 +408,10 @@ fn a_link_is_refused_if_money_from_another_shard_is_missing() {
         network.cut(0, &[], &[]);
         follow(network, &linked_path(network, &succession, 1)).unwrap()
     });
-    assert_eq!((kept.follows(&earlier), lost.follows(&earlier)), (Ok(()), Err(LinkError::History(1))));
+    assert_eq!(
+        (kept.follows(&earlier), lost.follows(&earlier)),
+        (Ok(()), Err(LinkError::History(1)))
+    );
 }
 
 #[test]
@@ -377,25 +443,41 @@ fn a_link_is_refused_unless_hand_overs_lead_to_the_later_committee() {
         let genesis = Succession::new(succession.at(Epoch(0)).clone());
         let without = follow(&network, &linked_path(&network, &genesis, 1)).unwrap();
         assert_eq!(without.follows(&first), Err(LinkError::Committee));
-        for byte in (0..path.len() - account_path(&network).len()).step_by(usize::from(replicas) * 4 + 1) {
+        for byte in
+            (0..path.len() - account_path(&network).len()).step_by(usize::from(replicas) * 4 + 1)
+        {
             let mut altered = path.clone();
             altered[byte] ^= 1 << (byte % 8);
-            assert!(!follow(&network, &altered).is_ok_and(|path| path.follows(&first).is_ok()), "byte {byte}");
+            assert!(
+                !follow(&network, &altered).is_ok_and(|path| path.follows(&first).is_ok()),
+                "byte {byte}"
+            );
         }
         // One member signs in place of two.
         let signatures = &succession.hand_overs().next().unwrap().signatures;
-        let [one, other] = [0, 1].map(|at| (signatures[at].replica, signatures[at].ed25519).to_bytes());
+        let [one, other] =
+            [0, 1].map(|at| (signatures[at].replica, signatures[at].ed25519).to_bytes());
         let at = path.windows(other.len()).position(|bytes| bytes == other).unwrap();
-        assert_eq!(follow(&network, &[&path[..at], &one, &path[at + one.len()..]].concat()), Err(PathError::HandOver));
+        assert_eq!(
+            follow(&network, &[&path[..at], &one, &path[at + one.len()..]].concat()),
+            Err(PathError::HandOver)
+        );
 
-        // The keys of genesis have leaked. The thief keeps the true history, and goes on with them or hands over to keys of his own.
+        // The keys of genesis have leaked. The thief keeps the true history, and goes on with them
+        // or hands over to keys of his own.
         let (mut stolen, mut forged) = with_succession(replicas);
         stolen.cut(0, &[(1, 10)], &[]);
         (2..=5).for_each(|_| drop(stolen.cut(0, &[], &[])));
         let signed = follow(&stolen, &linked_path(&stolen, &forged, 4)).unwrap();
         assert_eq!(signed.follows(&last), Err(LinkError::Committee));
-        assert_eq!(follow(&stolen, &linked_path(&stolen, &succession, 1)), Err(PathError::HandOver));
-        assert_eq!(replace_seat(&mut stolen, &mut forged, 60, 4).follows(&last), Err(LinkError::Committee));
+        assert_eq!(
+            follow(&stolen, &linked_path(&stolen, &succession, 1)),
+            Err(PathError::HandOver)
+        );
+        assert_eq!(
+            replace_seat(&mut stolen, &mut forged, 60, 4).follows(&last),
+            Err(LinkError::Committee)
+        );
         stolen.cut(0, &[], &[]);
         let handed = follow(&stolen, &linked_path(&stolen, &forged, 4)).unwrap();
         assert_eq!(handed.follows(&last), Err(LinkError::Committee));
@@ -413,9 +495,13 @@ fn payments_are_shown_in_every_later_state_and_balances_follow_from_them() {
         network.cut(0, payments, sources);
     }
     let paid = network.shards[0].paid.clone();
-    let paths = [payment_path(&network, &paid[2], 2, &paid[2..3]), payment_path(&network, &paid[3], 4, &paid[3..])];
+    let paths = [
+        payment_path(&network, &paid[2], 2, &paid[2..3]),
+        payment_path(&network, &paid[3], 4, &paid[3..]),
+    ];
     let shown = paths.each_ref().map(|path| follow(&network, path).unwrap());
-    let Payment { id, payer, seq, payee, amount, epoch } = shown[1].shown.clone().payment().unwrap();
+    let Payment { id, payer, seq, payee, amount, epoch } =
+        shown[1].shown.clone().payment().unwrap();
     assert_eq!((id, payer, payee), (paid[3].payment.id().0.0, address.0, network.owner(2).0));
     assert_eq!((seq, amount, epoch), (3, 30, 4));
     let last = follow(&network, &payment_path(&network, &paid[4], 4, &paid[3..])).unwrap();
@@ -431,26 +517,39 @@ fn payments_are_shown_in_every_later_state_and_balances_follow_from_them() {
     for length in (0..paths[1].len()).step_by(7) {
         assert!(follow(&network, &paths[1][..length]).is_err(), "{length} bytes");
     }
-    // A payment that its payer has signed and the shard has not kept, and one in another epoch than it says.
+    // A payment that its payer has signed and the shard has not kept, and one in another epoch than
+    // it says.
     network.cut(0, &[], &[]);
     let mut never = paid[3].payment.clone();
     never.amount = smt_types::Amount(31);
     let never = network.sign(0, never);
-    assert_eq!(follow(&network, &payment_path(&network, &never, 4, &paid[3..])), Err(PathError::History));
-    assert_eq!(follow(&network, &payment_path(&network, &paid[3], 3, &paid[3..])), Err(PathError::History));
+    assert_eq!(
+        follow(&network, &payment_path(&network, &never, 4, &paid[3..])),
+        Err(PathError::History)
+    );
+    assert_eq!(
+        follow(&network, &payment_path(&network, &paid[3], 3, &paid[3..])),
+        Err(PathError::History)
+    );
     // The form of a payment: the same rules as in `smt-types`.
     let form = |change: &dyn Fn(&mut smt_types::Payment)| {
         let mut payment = paid[3].payment.clone();
         change(&mut payment);
         let is_valid = payment.check_form(&address).is_ok();
-        let shown = follow(&network, &payment_path(&network, &network.sign(0, payment), 4, &paid[3..]));
+        let shown =
+            follow(&network, &payment_path(&network, &network.sign(0, payment), 4, &paid[3..]));
         assert_eq!(matches!(shown, Err(PathError::Malformed(_))), !is_valid, "{shown:?}");
         is_valid
     };
     let long = |memo: usize| Bounded::new(vec![7; memo]).unwrap();
     assert!(form(&|_| {}) && form(&|payment| payment.memo = long(MAX_MEMO_BYTES)));
-    assert!(!form(&|payment| payment.amount = Amount::ZERO) && !form(&|payment| payment.payee = address));
-    let call = |payment: &mut smt_types::Payment| payment.memo = smt_types::payment::call_memo(1, &[7; 1024]).unwrap();
+    assert!(
+        !form(&|payment| payment.amount = Amount::ZERO)
+            && !form(&|payment| payment.payee = address)
+    );
+    let call = |payment: &mut smt_types::Payment| {
+        payment.memo = smt_types::payment::call_memo(1, &[7; 1024]).unwrap()
+    };
     let object = smt_types::Address::of_object([7; 32]);
     assert!(
         !form(&call)
@@ -469,7 +568,10 @@ fn payments_are_shown_in_every_later_state_and_balances_follow_from_them() {
     assert!(check_form(&address, &network.owner(1), Amount(1), &vec![7; too_long]).is_err());
 
     let forged = SignedPayment { signature: paid[2].signature, ..paid[3].clone() };
-    assert_eq!(follow(&network, &payment_path(&network, &forged, 4, &paid[3..])), Err(PathError::Signature));
+    assert_eq!(
+        follow(&network, &payment_path(&network, &forged, 4, &paid[3..])),
+        Err(PathError::Signature)
+    );
 }
 
 #[test]
@@ -485,8 +587,14 @@ fn keys_that_let_anybody_forge_are_refused() {
     assert_eq!(refused(&|key| key.alpha_g1 = G1Affine::zero()), KeyError::Identity("alpha"));
     assert_eq!(refused(&|key| key.beta_g2 = G2Affine::zero()), KeyError::Identity("beta"));
     assert_eq!(refused(&|key| key.delta_g2 = G2Affine::zero()), KeyError::Identity("delta"));
-    assert!(matches!(refused(&|key| key.gamma_abc_g1[0] = G1Affine::zero()), KeyError::Identity(_)));
-    assert!(matches!(refused(&|key| key.gamma_abc_g1[1] = G1Affine::zero()), KeyError::Identity(_)));
+    assert!(matches!(
+        refused(&|key| key.gamma_abc_g1[0] = G1Affine::zero()),
+        KeyError::Identity(_)
+    ));
+    assert!(matches!(
+        refused(&|key| key.gamma_abc_g1[1] = G1Affine::zero()),
+        KeyError::Identity(_)
+    ));
     assert_eq!(refused(&|key| key.gamma_abc_g1.truncate(1)), KeyError::PublicInputs(0));
     assert_eq!(refused(&|key| key.gamma_abc_g1.push(key.alpha_g1)), KeyError::PublicInputs(2));
     let longer = [bytes(&good), vec![0]].concat();
@@ -500,9 +608,17 @@ fn built_in_keys_are_sound_and_have_their_hashes() {
     for circuit in smt_verify::CIRCUITS {
         smt_verify::VerifyingKey::read(circuit.key).unwrap();
         let key = VerifyingKey::deserialize_compressed(circuit.key.as_slice()).unwrap();
-        assert_eq!(smt_zk::recursion::vk_hash(&key).unwrap().as_bytes(), &circuit.vk_hash, "{}", circuit.name);
+        assert_eq!(
+            smt_zk::recursion::vk_hash(&key).unwrap().as_bytes(),
+            &circuit.vk_hash,
+            "{}",
+            circuit.name
+        );
     }
     for replicas in 1..=27 {
-        assert_eq!(smt_verify::step_circuit(replicas).is_some(), Tiling::new(0, replicas).is_some());
+        assert_eq!(
+            smt_verify::step_circuit(replicas).is_some(),
+            Tiling::new(0, replicas).is_some()
+        );
     }
 }

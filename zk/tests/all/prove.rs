@@ -1,12 +1,14 @@
-//! Proofs over circom's artefacts. The small ones are in `circuits/vectors`; `Step` and `Join` are compiled by `scripts/generate circuits`,
-//! whose `--prove` runs the test that needs them.
+//! Proofs over circom's artefacts. The small ones are in `circuits/vectors`; `Step` and `Join` are
+//! compiled by `scripts/generate circuits`, whose `--prove` runs the test that needs them.
 
 use crate::common::Network;
 
 use ark_serialize::CanonicalSerialize as _;
 use sha2::{Digest, Sha256};
 use smt_types::crypto::Field;
-use smt_zk::{Inputs, Join, Keys, ProveError, Prover, R1cs, Statement, WitnessError, WitnessProgram};
+use smt_zk::{
+    Inputs, Join, Keys, ProveError, Prover, R1cs, Statement, WitnessError, WitnessProgram,
+};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
@@ -20,14 +22,23 @@ fn prove(prover: &Prover, inputs: &Inputs) -> Result<(Vec<u8>, Vec<Field>), Prov
     Ok((bytes, public))
 }
 
-/// Constraint system and witness program of an instance. Another system than `circuits/hashes.json` names is refused.
+/// Constraint system and witness program of an instance. Another system than `circuits/hashes.json`
+/// names is refused.
 fn artefacts(r1cs: &Path, program: &Path) -> (Vec<u8>, Vec<u8>) {
     let bytes = std::fs::read(r1cs).unwrap();
     let hashes = std::fs::read_to_string(circuits().join("hashes.json")).unwrap();
     let hashes: serde_json::Value = serde_json::from_str(&hashes).unwrap();
     let instance = &hashes["instances"][r1cs.file_stem().unwrap().to_str().unwrap()];
-    assert_eq!(instance["r1cs"].as_str().unwrap(), hex::encode(Sha256::digest(&bytes)), "{}", r1cs.display());
-    assert_eq!(instance["constraints"].as_u64(), u64::try_from(R1cs::read(&bytes).unwrap().constraints()).ok());
+    assert_eq!(
+        instance["r1cs"].as_str().unwrap(),
+        hex::encode(Sha256::digest(&bytes)),
+        "{}",
+        r1cs.display()
+    );
+    assert_eq!(
+        instance["constraints"].as_u64(),
+        u64::try_from(R1cs::read(&bytes).unwrap().constraints()).ok()
+    );
     (bytes, std::fs::read(program).unwrap())
 }
 
@@ -42,7 +53,10 @@ fn triangle() -> (Vec<u8>, Vec<u8>) {
 }
 
 fn flows(sent: [u64; 6], received: [u64; 6]) -> Inputs {
-    Inputs(vec![("sent", sent.map(Field::from_u64).to_vec()), ("received", received.map(Field::from_u64).to_vec())])
+    Inputs(vec![
+        ("sent", sent.map(Field::from_u64).to_vec()),
+        ("received", received.map(Field::from_u64).to_vec()),
+    ])
 }
 
 #[test]
@@ -99,7 +113,10 @@ fn false_statements_and_foreign_inputs_have_no_witness() {
     few.0.push(("given", vec![Field::ZERO; 6]));
     // Names are for the program; the constraints take inputs in their order.
     let foreign = WitnessProgram::read(&program).unwrap().signals(&few).unwrap_err();
-    assert!(matches!(foreign, WitnessError::Size { name: "given", got: 6, want: ..=0 }), "{foreign:?}");
+    assert!(
+        matches!(foreign, WitnessError::Size { name: "given", got: 6, want: ..=0 }),
+        "{foreign:?}"
+    );
     assert!(WitnessProgram::read(&program[..1000]).is_err());
 }
 
@@ -108,7 +125,8 @@ fn a_constraint_system_is_read_whole_or_not_at_all() {
     let (r1cs, program) = triangle();
     let read = R1cs::read(&r1cs).unwrap();
     assert_eq!((read.constraints(), read.public), (31, 2));
-    let mut signals = WitnessProgram::read(&program).unwrap().signals(&flows([1; 6], [1; 6])).unwrap();
+    let mut signals =
+        WitnessProgram::read(&program).unwrap().signals(&flows([1; 6], [1; 6])).unwrap();
     assert_eq!((signals.len(), read.violated(&signals)), (read.signals, None));
     for signal in 1..signals.len() {
         let kept = signals[signal];
@@ -136,7 +154,8 @@ fn a_constraint_system_is_read_whole_or_not_at_all() {
     assert!(R1cs::read(&fewer).is_err());
 }
 
-/// Real proofs of 81 real ledgers, under the development keys. Needs `SMT_CIRCUITS`, the folder with what is compiled.
+/// Real proofs of 81 real ledgers, under the development keys. Needs `SMT_CIRCUITS`, the folder
+/// with what is compiled.
 #[test]
 #[ignore = "needs compiled circuits: scripts/test constraints --prove"]
 fn three_steps_and_a_join_prove_81_shards() {
@@ -154,9 +173,11 @@ fn three_steps_and_a_join_prove_81_shards() {
     network.cut(5, &[(6, 1), (80, 10)], &[]);
     let steps = network.first_steps();
     let prover = open("step-3-3-2");
-    let [left, middle, right] = [0, 1, 2].map(|index| prove(steps[index].statement(&keys).unwrap(), &prover));
+    let [left, middle, right] =
+        [0, 1, 2].map(|index| prove(steps[index].statement(&keys).unwrap(), &prover));
 
-    // One triangle goes on, and the others keep their proofs. Its relay passes the money on, which is then in flight again.
+    // One triangle goes on, and the others keep their proofs. Its relay passes the money on, which
+    // is then in flight again.
     network.cut(59, &[], &[5]);
     let next = smt_zk::Step { previous: Some(right), ..network.step_after(&steps[2]) };
     let children = [left, middle, prove(next.statement(&keys).unwrap(), &prover)];

@@ -25,7 +25,10 @@ fn keys_that_would_forge_have_no_hash() {
     assert_eq!(with(&|key| key.delta_g2 = key.gamma_g2), Err(KeyError::Delta));
     assert_eq!(with(&|key| key.delta_g2 = G2Affine::identity()), Err(KeyError::Identity("delta")));
     assert_eq!(with(&|key| key.alpha_g1 = G1Affine::identity()), Err(KeyError::Identity("alpha")));
-    assert_eq!(with(&|key| key.gamma_abc_g1[1] = G1Affine::identity()), Err(KeyError::Identity("IC1")));
+    assert_eq!(
+        with(&|key| key.gamma_abc_g1[1] = G1Affine::identity()),
+        Err(KeyError::Identity("IC1"))
+    );
     assert_eq!(with(&|key| key.gamma_abc_g1.truncate(1)), Err(KeyError::PublicInputs(0)));
     assert_eq!(with(&|key| key.gamma_abc_g1.push(key.alpha_g1)), Err(KeyError::PublicInputs(2)));
     // Each part of a key counts.
@@ -44,7 +47,9 @@ fn keys_that_would_forge_have_no_hash() {
 #[test]
 fn only_networks_larger_than_a_step_need_a_key_for_joins() {
     let [step, join] = [1, 2].map(|seed| Trapdoor::new(seed).bytes());
-    let keys = |level, step: &[u8], join: Option<&[u8]>| Keys::new(Tiling::new(level, 3).unwrap(), step, join);
+    let keys = |level, step: &[u8], join: Option<&[u8]>| {
+        Keys::new(Tiling::new(level, 3).unwrap(), step, join)
+    };
     assert_eq!(keys(4, &step, None), Err(KeyError::NoJoin));
     assert!(matches!(keys(4, &step, Some(&join[1..])), Err(KeyError::Bytes(_))));
     let both = keys(3, &step, Some(&join)).unwrap().hash();
@@ -55,10 +60,12 @@ fn only_networks_larger_than_a_step_need_a_key_for_joins() {
 #[test]
 fn a_proof_verifies_only_for_its_triangle_and_its_claim() {
     let network = Network::new(4, 3, 10);
-    let [top, left, right] =
-        [(0, 0), (1, 0), (1, 2)].map(|(level, index)| network.proof_of(ShardAddress::new(level, index).unwrap()));
+    let [top, left, right] = [(0, 0), (1, 0), (1, 2)]
+        .map(|(level, index)| network.proof_of(ShardAddress::new(level, index).unwrap()));
     let keys = &network.keys;
-    assert!(keys.verify(&top, &network.origin.global_root) && keys.verify(&left, &left.claim.origin));
+    assert!(
+        keys.verify(&top, &network.origin.global_root) && keys.verify(&left, &left.claim.origin)
+    );
     let renamed = |triangle| TriangleProof { triangle, ..left.clone() };
     assert!(!keys.verify(&renamed(right.triangle), &right.claim.origin));
     for triangle in [top.triangle, left.triangle.child(0).unwrap()] {

@@ -1,4 +1,5 @@
-//! Keys whose secrets are known, so that there are proofs of anything without a circuit: what a verifier has to accept.
+//! Keys whose secrets are known, so that there are proofs of anything without a circuit: what a
+//! verifier has to accept.
 #![allow(unreachable_pub, reason = "tests")]
 use ark_bn254::{Bn254, Fr, G1Affine, G2Affine};
 use ark_ec::{AffineRepr, CurveGroup};
@@ -49,7 +50,8 @@ impl Trapdoor {
     /// A proof for any public input; `salt` chooses which.
     pub fn prove(&self, h: Fr, salt: u64) -> Proof<Bn254> {
         let [a, b] = [1, 2].map(|i| Fr::from(7_919 * salt + i).pow([19]));
-        let c = (a * b - self.alpha * self.beta - self.ic[0] - h * self.ic[1]) * self.delta.inverse().unwrap();
+        let c = (a * b - self.alpha * self.beta - self.ic[0] - h * self.ic[1])
+            * self.delta.inverse().unwrap();
         Proof { a: g1(a), b: g2(b), c: g1(c) }
     }
 }

@@ -1,9 +1,11 @@
 //! `Step` and `Join` over real ledgers: what gets a global proof, and what does not.
 //!
-//! The keys' secrets are known here, so a claim that the native check accepts gets a valid proof at once.
+//! The keys' secrets are known here, so a claim that the native check accepts gets a valid proof at
+//! once.
 //!
-//! In the gate, these tests cover only that native check and the light client: they evaluate no constraint. The suite `circuits` runs the
-//! same tests again with `SMT_CONSTRAINTS` set. Then the whole circuits in `SMT_CIRCUITS` judge each case too, and must agree.
+//! In the gate, these tests cover only that native check and the light client: they evaluate no
+//! constraint. The suite `circuits` runs the same tests again with `SMT_CONSTRAINTS` set. Then the
+//! whole circuits in `SMT_CIRCUITS` judge each case too, and must agree.
 
 mod constraints;
 mod joins;
@@ -39,7 +41,8 @@ fn first_proofs(network: &Network) -> Vec<TriangleProof> {
     network.first_steps().iter().map(|step| prove(network, step).unwrap()).collect()
 }
 
-/// Whether the light client accepts a proof, in a file that says what the light client wants to hear.
+/// Whether the light client accepts a proof, in a file that says what the light client wants to
+/// hear.
 fn convinces(network: &Network, proof: &TriangleProof) -> bool {
     let origin = &network.origin;
     let claim = Claim {
@@ -51,13 +54,19 @@ fn convinces(network: &Network, proof: &TriangleProof) -> bool {
     };
     let file = origin.proof_file(&TriangleProof { claim, ..proof.clone() }).unwrap();
     let is_accepted = network.verify(&file).is_ok();
-    assert_eq!(is_accepted, origin.proof_file(proof).is_some(), "the prover and the light client disagree");
+    assert_eq!(
+        is_accepted,
+        origin.proof_file(proof).is_some(),
+        "the prover and the light client disagree"
+    );
     is_accepted
 }
 
 #[test]
 fn networks_of_every_shape_get_a_global_proof() {
-    for (level, replicas) in [(0, 3), (1, 3), (2, 3), (3, 3), (4, 3), (1, 4), (3, 4), (0, 9), (1, 9), (2, 9), (3, 9)] {
+    for (level, replicas) in
+        [(0, 3), (1, 3), (2, 3), (3, 3), (4, 3), (1, 4), (3, 4), (0, 9), (1, 9), (2, 9), (3, 9)]
+    {
         let mut network = Network::new(level, replicas, 50);
         let last = network.shards.len() - 1;
         if last == 0 {
@@ -73,7 +82,10 @@ fn networks_of_every_shape_get_a_global_proof() {
         assert!(convinces(&network, &top), "level {level}, {replicas} replicas");
         let headers = network.headers();
         assert_eq!(Some(top.claim.root), smt_types::hierarchy::root_over(&headers));
-        assert_eq!(Some(top.claim.oldest_us), headers.iter().map(|header| header.dense.time_us).min());
+        assert_eq!(
+            Some(top.claim.oldest_us),
+            headers.iter().map(|header| header.dense.time_us).min()
+        );
         assert_eq!(top.claim.epochs, if last == 0 { 1 } else { 3 });
     }
 }

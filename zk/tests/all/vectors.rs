@@ -1,7 +1,9 @@
-//! `circuits/vectors/native.json`: inputs of the circuits and what the native code says about them. Here the file is held
-//! against the native code, in `scripts/test constraints` against the compiled circuits; so the two agree.
+//! `circuits/vectors/native.json`: inputs of the circuits and what the native code says about them.
+//! Here the file is held against the native code, in `scripts/test constraints` against the
+//! compiled circuits; so the two agree.
 //!
-//! To write it anew: `SMT_WRITE_VECTORS=1 cargo test -p smt-zk`. Then the circuits are about other values.
+//! To write it anew: `SMT_WRITE_VECTORS=1 cargo test -p smt-zk`. Then the circuits are about other
+//! values.
 
 use crate::common::Keys;
 use serde_json::{Value, json};
@@ -13,8 +15,8 @@ use smt_types::header::{CertifiedHeader, HeaderSignature, LinkChanges, flow_fiel
 use smt_types::hierarchy::{GlobalPath, global_root};
 use smt_types::signer::{Checker, RealChecker};
 use smt_types::{
-    Amount, Committee, DenseTime, Digest, Epoch, JubPublicKey, JubSignature, Lamport, NetworkId, ReplicaIndex, Rules,
-    ShardAddress, SnapshotHeader,
+    Amount, Committee, DenseTime, Digest, Epoch, JubPublicKey, JubSignature, Lamport, NetworkId,
+    ReplicaIndex, Rules, ShardAddress, SnapshotHeader,
 };
 use smt_zk::{InputError, Inputs};
 
@@ -22,13 +24,15 @@ const NETWORK: NetworkId = NetworkId(7);
 /// l, little endian.
 const ORDER: &str = "f1262139dc9772670aee2039b8ed3eab0b2b30d0b6080a370534265cce890c06";
 
-/// One vector: what the instance of this name gives for these inputs, or `None` where it has no witness.
+/// One vector: what the instance of this name gives for these inputs, or `None` where it has no
+/// witness.
 struct Row(&'static str, String, Inputs, Option<Vec<Field>>);
 
 impl Row {
     fn json(&self) -> Value {
         let texts = |fields: &[Field]| fields.iter().map(Field::to_decimal).collect::<Vec<_>>();
-        let inputs = self.2.0.iter().map(|(name, values)| ((*name).to_owned(), json!(texts(values))));
+        let inputs =
+            self.2.0.iter().map(|(name, values)| ((*name).to_owned(), json!(texts(values))));
         let inputs: serde_json::Map<String, Value> = inputs.collect();
         json!({ "what": self.0, "instance": self.1, "inputs": inputs, "outputs": self.3.as_deref().map(texts) })
     }
@@ -80,7 +84,12 @@ fn header(shard: ShardAddress, committee: &Committee, extreme: bool) -> Snapshot
         supply: Amount(largest((1 << 63) + 1)),
         vector: bytes(3),
         lamport: Lamport(largest(1234)),
-        dense: DenseTime { time_us: largest(1_770_000_001_000_000), shard: shard.index(), replica: 2, counter: 9 },
+        dense: DenseTime {
+            time_us: largest(1_770_000_001_000_000),
+            shard: shard.index(),
+            replica: 2,
+            counter: 9,
+        },
         committee: committee.element(),
         next: if extreme { largest_element() } else { poseidon(&[committee.element()]) },
         rules: Rules(if extreme { u16::MAX } else { 258 }),
@@ -96,16 +105,25 @@ fn headers(rows: &mut Vec<Row>) {
         for (what, extreme) in [("header", false), ("header of largest values", true)] {
             let header = header(shard, &committee(shard), extreme);
             let leaf = header.leaf();
-            let inputs = vec![("address", vec![Field::from_u128(leaf.address)]), ("field", leaf.fields().to_vec())];
-            rows.push(Row(what, "header-digest".into(), Inputs(inputs), Some(vec![header.poseidon()])));
+            let inputs = vec![
+                ("address", vec![Field::from_u128(leaf.address)]),
+                ("field", leaf.fields().to_vec()),
+            ];
+            rows.push(Row(
+                what,
+                "header-digest".into(),
+                Inputs(inputs),
+                Some(vec![header.poseidon()]),
+            ));
         }
     }
 }
 
 fn tree(rows: &mut Vec<Row>) {
     for level in 0..=2u8 {
-        let leaves: Vec<Field> =
-            (0..ShardAddress::count(level)).map(|i| poseidon(&[Field::from_u64(i.into())])).collect();
+        let leaves: Vec<Field> = (0..ShardAddress::count(level))
+            .map(|i| poseidon(&[Field::from_u64(i.into())]))
+            .collect();
         let root = global_root(level, &leaves).unwrap();
         rows.push(Row(
             "root",
@@ -121,10 +139,20 @@ fn tree(rows: &mut Vec<Row>) {
             let leaf = leaves[usize::try_from(shard.index()).unwrap()];
             assert_eq!(path.root(leaf), Some(root));
             let inputs = smt_zk::ternary_path(&path, leaf);
-            rows.push(Row("path", format!("ternary-path-{level}"), inputs.clone(), Some(vec![root])));
+            rows.push(Row(
+                "path",
+                format!("ternary-path-{level}"),
+                inputs.clone(),
+                Some(vec![root]),
+            ));
             let mut both = inputs;
             both.0[1].1[..2].fill(Field::from_u64(1));
-            rows.push(Row("path with two children at once", format!("ternary-path-{level}"), both, None));
+            rows.push(Row(
+                "path with two children at once",
+                format!("ternary-path-{level}"),
+                both,
+                None,
+            ));
         }
     }
 }
@@ -135,13 +163,24 @@ fn claims(rows: &mut Vec<Row>) {
     let flows = std::array::from_fn(|level| [flow(2 * level), flow(2 * level + 1)]);
     let one = |(name, value)| (name, vec![value]);
     for balanced in [true, false] {
-        let claim = Claim { origin, root, balanced, money: 1 << 100, oldest_us: u64::MAX, epochs: 1 << 70, flows };
-        let numbers = [balanced.into(), claim.money, claim.oldest_us.into(), claim.epochs].map(Field::from_u128);
+        let claim = Claim {
+            origin,
+            root,
+            balanced,
+            money: 1 << 100,
+            oldest_us: u64::MAX,
+            epochs: 1 << 70,
+            flows,
+        };
+        let numbers = [balanced.into(), claim.money, claim.oldest_us.into(), claim.epochs]
+            .map(Field::from_u128);
         let numbers = ["balanced", "money", "oldest", "epochs"].into_iter().zip(numbers).map(one);
         let inputs = Inputs(numbers.chain([("flow", flow_fields(&flows))]).collect());
         rows.push(Row("sums", "sums".into(), inputs, Some(vec![claim.hash_of_sums()])));
 
-        let inputs = [("keys", keys), ("origin", origin), ("root", root), ("sums", claim.hash_of_sums())].map(one);
+        let inputs =
+            [("keys", keys), ("origin", origin), ("root", root), ("sums", claim.hash_of_sums())]
+                .map(one);
         let hash = claim.hash(Tiling::new(3, 3).unwrap(), &keys);
         rows.push(Row("claim", "claim".into(), Inputs(inputs.to_vec()), Some(vec![hash])));
     }
@@ -149,14 +188,17 @@ fn claims(rows: &mut Vec<Row>) {
 
 /// One row per signature: the circuit has a witness iff the native check says yes.
 fn signatures(rows: &mut Vec<Row>) {
-    let mut row = |what: &'static str, key: &JubPublicKey, message: &Field, signature: &JubSignature| {
-        let valid = key.verify(message, signature);
-        match smt_zk::signature(key, message, signature) {
-            Ok(inputs) => rows.push(Row(what, "eddsa-poseidon".into(), inputs, valid.then(Vec::new))),
-            Err(error) => assert!(!valid, "{what}: {error}"),
-        }
-        valid
-    };
+    let mut row =
+        |what: &'static str, key: &JubPublicKey, message: &Field, signature: &JubSignature| {
+            let valid = key.verify(message, signature);
+            match smt_zk::signature(key, message, signature) {
+                Ok(inputs) => {
+                    rows.push(Row(what, "eddsa-poseidon".into(), inputs, valid.then(Vec::new)))
+                }
+                Err(error) => assert!(!valid, "{what}: {error}"),
+            }
+            valid
+        };
     let order: [u8; 32] = hex::decode(ORDER).unwrap().try_into().unwrap();
     for seed in 0..4u8 {
         let key = JubSecretKey::from_seed([seed; 32]);
@@ -206,10 +248,16 @@ fn certified(rows: &mut Vec<Row>) {
         let shard = shard(level, 0);
         let committee = committee(shard);
         let element = committee.element();
-        rows.push(Row("committee", "committee-3".into(), smt_zk::committee(&committee).unwrap(), Some(vec![element])));
+        rows.push(Row(
+            "committee",
+            "committee-3".into(),
+            smt_zk::committee(&committee).unwrap(),
+            Some(vec![element]),
+        ));
         // As the native check wants it.
         let [next, more] = [element, Field::ZERO];
-        let header = SnapshotHeader { next, rules: Rules(0), more, ..header(shard, &committee, false) };
+        let header =
+            SnapshotHeader { next, rules: Rules(0), more, ..header(shard, &committee, false) };
         let message = header.poseidon();
         let sign = |i: u8| header.sign(ReplicaIndex(i), &keys(i));
         let certified_by = |signatures: Vec<HeaderSignature>| CertifiedHeader {
@@ -226,7 +274,9 @@ fn certified(rows: &mut Vec<Row>) {
         // One signer twice; a signature under another's name; another header.
         let mut misnamed = sign(2);
         misnamed.replica = ReplicaIndex(1);
-        for (what, signatures) in [("one signer twice", [sign(1), sign(1)]), ("misnamed signer", [sign(0), misnamed])] {
+        for (what, signatures) in
+            [("one signer twice", [sign(1), sign(1)]), ("misnamed signer", [sign(0), misnamed])]
+        {
             let certified = certified_by(signatures.to_vec());
             assert!(certified.verify(&committee, &RealChecker).is_err());
             let quorum = smt_zk::quorum(&committee, &message, &certified.signatures).unwrap();
@@ -258,7 +308,10 @@ fn vectors_have_both_verdicts() {
     let rows = rows();
     for instance in ["eddsa-poseidon", "quorum-3-2", "ternary-path-2"] {
         for accepted in [true, false] {
-            assert!(rows.iter().any(|row| row.1 == instance && row.3.is_some() == accepted), "{instance} {accepted}");
+            assert!(
+                rows.iter().any(|row| row.1 == instance && row.3.is_some() == accepted),
+                "{instance} {accepted}"
+            );
         }
     }
 }
@@ -276,15 +329,22 @@ fn records_that_no_circuit_can_be_asked_about_are_errors() {
     off[0] = 2;
     let what = JubPublicKey::from_bytes(off).unwrap();
     assert!(what.coordinates().is_none());
-    assert_eq!(smt_zk::signature(&what, &message, &signature), Err(InputError::Point { what: "the key" }));
+    assert_eq!(
+        smt_zk::signature(&what, &message, &signature),
+        Err(InputError::Point { what: "the key" })
+    );
     let mut off_r = signature;
     off_r.0[..32].copy_from_slice(&off);
-    assert_eq!(smt_zk::signature(&key.public(), &message, &off_r), Err(InputError::Point { what: "R" }));
+    assert_eq!(
+        smt_zk::signature(&key.public(), &message, &off_r),
+        Err(InputError::Point { what: "R" })
+    );
 
     let shard = shard(1, 0);
     let committee = committee(shard);
     let header = header(shard, &committee, false);
-    let stranger = HeaderSignature { replica: ReplicaIndex(3), ..header.sign(ReplicaIndex(0), &keys(0)) };
+    let stranger =
+        HeaderSignature { replica: ReplicaIndex(3), ..header.sign(ReplicaIndex(0), &keys(0)) };
     let error = smt_zk::quorum(&committee, &message, &[stranger]);
     assert_eq!(error, Err(InputError::Signer(ReplicaIndex(3))));
     assert!(RealChecker.check_jub(&key.public(), &message, &signature));

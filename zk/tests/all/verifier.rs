@@ -1,9 +1,10 @@
-//! `circuits/vectors/verifier.json`: hints for the circuits of the Groth16 verifier, honest ones and an attacker's.
-//! Here the file is held against this crate and against ark-bn254; in `scripts/test constraints` against the compiled
-//! circuits.
+//! `circuits/vectors/verifier.json`: hints for the circuits of the Groth16 verifier, honest ones
+//! and an attacker's. Here the file is held against this crate and against ark-bn254; in
+//! `scripts/test constraints` against the compiled circuits.
 //!
-//! A row is accepted, or says how many rows of the circuit it violates, with everything computed from what was altered;
-//! the altered inputs are then written as changes of the accepted row named `base`.
+//! A row is accepted, or says how many rows of the circuit it violates, with everything computed
+//! from what was altered; the altered inputs are then written as changes of the accepted row named
+//! `base`.
 //!
 //! To write it anew: `SMT_WRITE_VECTORS=1 cargo test -p smt-zk`.
 
@@ -23,8 +24,8 @@ use serde_json::{Map, Value, json};
 use smt_types::crypto::Field;
 use smt_zk::Inputs;
 use smt_zk::verifier::{
-    Claim, Closing, Comb, Equation, G1Points, Polynomial, Ring, Transcript, TwistLines, Weight, Word, carry_bits,
-    comb_origin,
+    Claim, Closing, Comb, Equation, G1Points, Polynomial, Ring, Transcript, TwistLines, Weight,
+    Word, carry_bits, comb_origin,
 };
 use std::path::PathBuf;
 
@@ -60,7 +61,8 @@ impl Row {
         let mut changes = Map::new();
         for ((name, values), (_, old)) in self.inputs.0.iter().zip(&base.inputs.0) {
             let changed = values.iter().zip(old).enumerate().filter(|(_, (new, old))| new != old);
-            let changed: Map<_, _> = changed.map(|(i, (new, _))| (i.to_string(), json!(new.to_decimal()))).collect();
+            let changed: Map<_, _> =
+                changed.map(|(i, (new, _))| (i.to_string(), json!(new.to_decimal()))).collect();
             if !changed.is_empty() {
                 out.entry("base").or_insert(json!(base.what));
                 changes.insert((*name).into(), Value::Object(changed));
@@ -81,8 +83,12 @@ struct Rows<'a, C: Claim> {
 
 impl<C: Claim> Rows<'_, C> {
     fn put(&mut self, what: &str, words: &[Word], closing: &Closing, verdict: Verdict) {
-        let row =
-            Row { what: what.into(), instance: self.instance, inputs: self.claim.inputs(words, closing), verdict };
+        let row = Row {
+            what: what.into(),
+            instance: self.instance,
+            inputs: self.claim.inputs(words, closing),
+            verdict,
+        };
         self.rows.push(row);
     }
 
@@ -112,7 +118,8 @@ impl<C: Claim> Rows<'_, C> {
 
     /// Words replaced by word + p wherever that has 254 bits: the same claim.
     fn other_representatives(&mut self, words: &[Word]) {
-        let other: Vec<Word> = words.iter().map(|word| word.other_representative().unwrap_or(*word)).collect();
+        let other: Vec<Word> =
+            words.iter().map(|word| word.other_representative().unwrap_or(*word)).collect();
         assert_ne!(other, words);
         self.accepted("words plus p", &other);
     }
@@ -158,7 +165,8 @@ fn g1(rows: &mut Vec<Row>) {
     let honest = all(G1Points::words(&one), G1Points::words(&two));
     let mut claim = Rows { instance: "g1-points-2", claim: &G1Points, rows };
     let closing = claim.accepted("two points", &honest);
-    claim.accepted("a point and infinity", &all(G1Points::words(&infinity), G1Points::words(&-two)));
+    claim
+        .accepted("a point and infinity", &all(G1Points::words(&infinity), G1Points::words(&-two)));
     claim.accepted("twice infinity", &all(G1Points::words(&infinity), G1Points::words(&infinity)));
     claim.other_representatives(&honest);
     claim.each_word_plus_one(&honest, 1);
@@ -191,7 +199,8 @@ fn rows() -> Vec<Row> {
 fn vectors_are_what_the_native_code_says() {
     let rows = rows();
     let first = |instance| rows.iter().find(|row| row.instance == instance).unwrap();
-    let lines: Vec<String> = rows.iter().map(|row| row.json(first(row.instance)).to_string()).collect();
+    let lines: Vec<String> =
+        rows.iter().map(|row| row.json(first(row.instance)).to_string()).collect();
     crate::common::check_vectors("verifier.json", &format!("[\n{}\n]\n", lines.join(",\n")));
 }
 
@@ -203,7 +212,8 @@ fn weights_are_those_of_the_circuit() {
         let text = std::fs::read_to_string(folder.join(file)).unwrap();
         let body = text.split(&format!("function {name}() {{")).nth(1).unwrap();
         let list = body.split("return [").nth(1).unwrap().split(']').next().unwrap();
-        let numbers: Vec<u64> = list.split(',').map(|number| number.trim().parse().unwrap()).collect();
+        let numbers: Vec<u64> =
+            list.split(',').map(|number| number.trim().parse().unwrap()).collect();
         Weight(numbers.try_into().unwrap())
     };
     assert_eq!(G1Points.weight(4), circuit("g1-point.circom", "g1PointWeights"));
@@ -211,7 +221,8 @@ fn weights_are_those_of_the_circuit() {
     assert_eq!(TwistLines::weights(), names.map(|name| circuit("twist.circom", name)));
     let (_, key) = comb::keys(2);
     let comb = Comb::new(2, &key, &BigUint::from(1u8), false).unwrap();
-    let parts = ["doubleAddWeights", "addWeights", "vkxWeights"].map(|name| circuit("comb.circom", name));
+    let parts =
+        ["doubleAddWeights", "addWeights", "vkxWeights"].map(|name| circuit("comb.circom", name));
     let times = |weight: Weight, count| weight * Weight([count, 0, 0, 0]);
     assert_eq!(comb.weight(21), times(parts[0], 2) + times(parts[1], 3) + parts[2]);
 
@@ -240,12 +251,13 @@ fn weights_are_those_of_the_circuit() {
     // Never below what the formulas weigh.
     let whole = TwistLines::whole();
     let words = vec![Weight([0, 1, 0, 0]); 12 + 6 * 87 - 2];
-    let exact = whole.relations(&words).into_iter().fold(Weight::default(), |sum, weight| sum + weight);
+    let exact =
+        whole.relations(&words).into_iter().fold(Weight::default(), |sum, weight| sum + weight);
     assert!(exact.0.iter().zip(whole.weight(0).0).all(|(exact, counted)| *exact <= counted));
 }
 
-/// For weights up to those of a whole verification nothing wraps, and the bound is one that can be reached: multipliers
-/// and limbs at their largest give it.
+/// For weights up to those of a whole verification nothing wraps, and the bound is one that can be
+/// reached: multipliers and limbs at their largest give it.
 #[test]
 fn carry_bits_fit_the_largest_words() {
     let mut before = 0;

@@ -1,7 +1,8 @@
 //! An account, or its absence, in a shard's state.
 //!
-//! Bytes: address (32), the account trie's proof (length u16, then the proof), and to the end the way there with the sums of all siblings, both in
-//! their own encoding (smt-trie-proof). So a committee cannot show more money than its shard has, to however many people: what is shown of
+//! Bytes: address (32), the account trie's proof (length u16, then the proof), and to the end the
+//! way there with the sums of all siblings, both in their own encoding (smt-trie-proof). So a
+//! committee cannot show more money than its shard has, to however many people: what is shown of
 //! its accounts adds up to its header's supply at most.
 
 use crate::path_error::PathError;

@@ -1,10 +1,11 @@
 //! Whether an account's balance at one proven state follows from that at an earlier one.
 //!
-//! An account's seq counts its payments, so two states say how many it has made between them, and each can be proven. Incoming payments have no
-//! numbers. Their sum follows from the balances, and it cannot be negative.
+//! An account's seq counts its payments, so two states say how many it has made between them, and
+//! each can be proven. Incoming payments have no numbers. Their sum follows from the balances, and
+//! it cannot be negative.
 //!
-//! All files must belong to one history. So the later state needs a [link](mod@crate::link) to the earlier one, and each payment's file one to the
-//! later state.
+//! All files must belong to one history. So the later state needs a [link](mod@crate::link) to the
+//! earlier one, and each payment's file one to the later state.
 
 use crate::{Account, LinkError, Path, Payment, Shown};
 use alloc::vec::Vec;
@@ -46,7 +47,9 @@ pub enum AuditError {
         after: u64,
     },
     /// Not the payments between the two states, each once and in order.
-    #[error("payment {0} of the account, which lies between the two states, is missing or out of order")]
+    #[error(
+        "payment {0} of the account, which lies between the two states, is missing or out of order"
+    )]
     Payment(u64),
     /// A payment that lies outside.
     #[error("payment {0} is not the account's between the two states")]
@@ -56,12 +59,18 @@ pub enum AuditError {
     Balance,
 }
 
-/// Compares two states of an account, the earlier first, with all its payments between them in order of their seq. All paths must have
-/// been verified under one genesis hash. `fee`: the fee of each payment, which that genesis names.
+/// Compares two states of an account, the earlier first, with all its payments between them in
+/// order of their seq. All paths must have been verified under one genesis hash. `fee`: the fee of
+/// each payment, which that genesis names.
 ///
 /// # Errors
 /// [`AuditError`].
-pub fn audit(before: &Path, after: &Path, payments: &[Path], fee: u64) -> Result<Turnover, AuditError> {
+pub fn audit(
+    before: &Path,
+    after: &Path,
+    payments: &[Path],
+    fee: u64,
+) -> Result<Turnover, AuditError> {
     let (Shown::Account(first), Shown::Account(last)) = (&before.shown, &after.shown) else {
         return Err(AuditError::Files);
     };
@@ -77,11 +86,17 @@ pub fn audit(before: &Path, after: &Path, payments: &[Path], fee: u64) -> Result
     turnover(first, last, &payments.iter().map(linked).collect::<Result<Vec<_>, _>>()?, fee)
 }
 
-fn turnover(before: &Account, after: &Account, payments: &[Payment], fee: u64) -> Result<Turnover, AuditError> {
+fn turnover(
+    before: &Account,
+    after: &Account,
+    payments: &[Payment],
+    fee: u64,
+) -> Result<Turnover, AuditError> {
     if before.entry.is_some() && after.entry.is_none() {
         return Err(AuditError::Gone);
     }
-    let [(start, first), (end, next)] = [before, after].map(|account| account.entry.unwrap_or_default());
+    let [(start, first), (end, next)] =
+        [before, after].map(|account| account.entry.unwrap_or_default());
     if next < first {
         return Err(AuditError::Seq { before: first, after: next });
     }
@@ -98,7 +113,9 @@ fn turnover(before: &Account, after: &Account, payments: &[Payment], fee: u64) -
         return Err(AuditError::Foreign(payment.seq));
     }
     let fees = u128::from(next - first) * u128::from(fee);
-    let received = (u128::from(end) + paid + fees).checked_sub(u128::from(start)).ok_or(AuditError::Balance)?;
+    let received = (u128::from(end) + paid + fees)
+        .checked_sub(u128::from(start))
+        .ok_or(AuditError::Balance)?;
     Ok(Turnover { paid, fees, received })
 }
 
@@ -118,9 +135,18 @@ mod tests {
     fn what_is_left_over_came_in() {
         let (before, after) = (account(3, Some((100, 2))), account(9, Some((95, 4))));
         let both = [payment(2, 4), payment(3, 9)];
-        assert_eq!(turnover(&before, &after, &both, 0), Ok(Turnover { paid: 20, fees: 0, received: 15 }));
-        assert_eq!(turnover(&before, &after, &both, 3), Ok(Turnover { paid: 20, fees: 6, received: 21 }));
-        assert_eq!(turnover(&before, &before, &[], 3), Ok(Turnover { paid: 0, fees: 0, received: 0 }));
+        assert_eq!(
+            turnover(&before, &after, &both, 0),
+            Ok(Turnover { paid: 20, fees: 0, received: 15 })
+        );
+        assert_eq!(
+            turnover(&before, &after, &both, 3),
+            Ok(Turnover { paid: 20, fees: 6, received: 21 })
+        );
+        assert_eq!(
+            turnover(&before, &before, &[], 3),
+            Ok(Turnover { paid: 0, fees: 0, received: 0 })
+        );
         assert_eq!(
             turnover(&account(1, None), &account(2, Some((5, 0))), &[], 3),
             Ok(Turnover { paid: 0, fees: 0, received: 5 })
@@ -144,9 +170,19 @@ mod tests {
         assert_eq!(refused(&[second]), AuditError::Payment(3));
         assert_eq!(refused(&[third, second]), AuditError::Payment(2));
         assert_eq!(refused(&[Payment { payer: [8; 32], ..second }, third]), AuditError::Payment(2));
-        assert_eq!(refused(&[payment(2, 3), third]), AuditError::Payment(2), "the earlier state has it already");
+        assert_eq!(
+            refused(&[payment(2, 3), third]),
+            AuditError::Payment(2),
+            "the earlier state has it already"
+        );
         assert_eq!(refused(&[second, third, payment(4, 9)]), AuditError::Foreign(4));
-        assert_eq!(turnover(&account(3, Some((116, 2))), &after, &[second, third], 0), Err(AuditError::Balance));
-        assert_eq!(turnover(&account(3, Some((122, 2))), &after, &[second, third], 3), Err(AuditError::Balance));
+        assert_eq!(
+            turnover(&account(3, Some((116, 2))), &after, &[second, third], 0),
+            Err(AuditError::Balance)
+        );
+        assert_eq!(
+            turnover(&account(3, Some((122, 2))), &after, &[second, third], 3),
+            Err(AuditError::Balance)
+        );
     }
 }

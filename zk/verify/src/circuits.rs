@@ -1,6 +1,7 @@
 //! The circuits that a network can be proven with, and their keys.
 //!
-//! `keys/NAME.vk` is written by `scripts/generate circuits --keys`: ark-groth16's compressed form, then the 32 bytes of its hash.
+//! `keys/NAME.vk` is written by `scripts/generate circuits --keys`: ark-groth16's compressed form,
+//! then the 32 bytes of its hash.
 
 use crate::groth16::KEY_BYTES;
 use crate::poseidon::Poseidon;
@@ -18,7 +19,9 @@ pub struct Circuit {
 }
 
 const fn circuit_of(name: &'static str, file: &'static [u8; KEY_BYTES + 32]) -> Circuit {
-    let (Some(key), Some(vk_hash)) = (file.first_chunk(), file.last_chunk()) else { panic!("both are shorter") };
+    let (Some(key), Some(vk_hash)) = (file.first_chunk(), file.last_chunk()) else {
+        panic!("both are shorter")
+    };
     Circuit { name, key, vk_hash: *vk_hash }
 }
 
@@ -43,7 +46,8 @@ pub fn step_circuit(replicas: usize) -> Option<&'static Circuit> {
     }
 }
 
-/// The circuit of the global proof of a development network, by the hash of the network's keys. `None` if they are not built-in ones.
+/// The circuit of the global proof of a development network, by the hash of the network's keys.
+/// `None` if they are not built-in ones.
 #[must_use]
 pub fn top_circuit(keys: &[u8; 32]) -> Option<&'static Circuit> {
     let (keys, mut poseidon) = (element(keys).ok()?, Poseidon::default());

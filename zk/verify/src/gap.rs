@@ -2,12 +2,14 @@
 
 /// How much newer than the proof's oldest header the header in a file's path may be.
 ///
-/// A prover may keep an old header of any shard, so the sums of money are only as recent as the oldest header. Without a limit, a
-/// dishonest committee could take back a payment, and have that proven beside a header from before the payee received it.
+/// A prover may keep an old header of any shard, so the sums of money are only as recent as the
+/// oldest header. Without a limit, a dishonest committee could take back a payment, and have that
+/// proven beside a header from before the payee received it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MaxGap {
-    /// One minute for up to nine shards, and at least ten epochs. Larger networks get 30 minutes, because their triangles may be proven
-    /// at different times, and idle ones only every ten minutes.
+    /// One minute for up to nine shards, and at least ten epochs. Larger networks get 30 minutes,
+    /// because their triangles may be proven at different times, and idle ones only every ten
+    /// minutes.
     Usual {
         /// The length of the network's epochs, or 0 if the reader does not know it.
         epoch_ms: u32,

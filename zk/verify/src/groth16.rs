@@ -12,8 +12,8 @@ pub const PROOF_BYTES: usize = 128;
 /// Bytes of a verifying key for one public input, compressed, as ark-groth16 writes it.
 pub const KEY_BYTES: usize = 32 + 64 + 64 + 64 + 8 + 2 * 32;
 
-/// A verifying key that has been checked: all its points are in their groups and none is at infinity, gamma is G2's
-/// generator, delta is another point, and it is for one public input.
+/// A verifying key that has been checked: all its points are in their groups and none is at
+/// infinity, gamma is G2's generator, delta is another point, and it is for one public input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VerifyingKey {
     alpha: G1Affine,
@@ -57,7 +57,8 @@ impl VerifyingKey {
         VerifyingKey::read_with(bytes, Validate::Yes)
     }
 
-    /// [`VerifyingKey::read`] for a key of this program's own, whose points a test has found to be in their groups.
+    /// [`VerifyingKey::read`] for a key of this program's own, whose points a test has found to be
+    /// in their groups.
     pub(crate) fn read_built_in(bytes: &[u8]) -> Result<VerifyingKey, KeyError> {
         VerifyingKey::read_with(bytes, Validate::No)
     }
@@ -65,7 +66,8 @@ impl VerifyingKey {
     fn read_with(bytes: &[u8], validate: Validate) -> Result<VerifyingKey, KeyError> {
         let rest = &mut { bytes };
         let alpha: G1Affine = next(rest, validate)?;
-        let [beta, gamma, delta] = [next::<G2Affine>(rest, validate)?, next(rest, validate)?, next(rest, validate)?];
+        let [beta, gamma, delta] =
+            [next::<G2Affine>(rest, validate)?, next(rest, validate)?, next(rest, validate)?];
         let values: u64 = next(rest, validate)?;
         if values != 2 {
             return Err(KeyError::PublicInputs(values.saturating_sub(1)));
@@ -93,12 +95,16 @@ impl VerifyingKey {
         Ok(VerifyingKey { alpha, beta, delta, constant, factor })
     }
 
-    /// Whether `proof` is one about `public`. Points are checked to be in their groups. Cost: some 1.5 ms.
+    /// Whether `proof` is one about `public`. Points are checked to be in their groups. Cost: some
+    /// 1.5 ms.
     #[must_use]
     pub fn verify(&self, proof: &[u8; PROOF_BYTES], public: Fr) -> bool {
         let rest = &mut proof.as_slice();
-        let points = (next(rest, Validate::Yes), next(rest, Validate::Yes), next(rest, Validate::Yes));
-        let (Ok::<G1Affine, _>(a), Ok::<G2Affine, _>(b), Ok::<G1Affine, _>(c)) = points else { return false };
+        let points =
+            (next(rest, Validate::Yes), next(rest, Validate::Yes), next(rest, Validate::Yes));
+        let (Ok::<G1Affine, _>(a), Ok::<G2Affine, _>(b), Ok::<G1Affine, _>(c)) = points else {
+            return false;
+        };
         let value: G1Projective = self.factor.mul_bigint(public.into_bigint()) + self.constant;
         // e(A, B) = e(alpha, beta) e(value, gamma) e(C, delta), with everything on one side.
         let left: Vec<G1Affine> = [a, -self.alpha, (-value).into_affine(), -c].into();

@@ -1,9 +1,10 @@
 //! A shard's snapshot header.
 //!
-//! Bytes: network (u32), shard (level u8, index u32), epoch (u64), predecessor (32), S (32), supply (u64), vector (32),
-//! Lamport (u64), dense time (u64, u32, u8, u32), committee (32), next committee (32), rules (u16), more (32), number of levels
-//! (u32), a level's two entries (u128, u128, u64 each), links (32). Numbers are little endian; committee, next committee and more are field
-//! elements, big endian.
+//! Bytes: network (u32), shard (level u8, index u32), epoch (u64), predecessor (32), S (32), supply
+//! (u64), vector (32), Lamport (u64), dense time (u64, u32, u8, u32), committee (32), next
+//! committee (32), rules (u16), more (32), number of levels (u32), a level's two entries (u128,
+//! u128, u64 each), links (32). Numbers are little endian; committee, next committee and more are
+//! field elements, big endian.
 
 use crate::poseidon::Poseidon;
 use crate::read::{Malformed, Rest, element, halves, hash};
@@ -18,7 +19,8 @@ const LEVEL_MAX: u8 = 9;
 /// Stands before the fields of a leaf.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0smt header");
 
-/// Money since genesis, for each of the two sibling triangles at each level, the nearest level first.
+/// Money since genesis, for each of the two sibling triangles at each level, the nearest level
+/// first.
 type Flows = [[u128; 2]; LEVEL_MAX as usize];
 
 /// The fields of a header that a light client uses.
@@ -83,24 +85,51 @@ impl Header {
         // The bytes begin with the farthest level.
         for distance in (0..usize::from(level)).rev() {
             for sibling in 0..2 {
-                (sent[distance][sibling], received[distance][sibling], _) = (rest.u128()?, rest.u128()?, rest.u64()?);
+                (sent[distance][sibling], received[distance][sibling], _) =
+                    (rest.u128()?, rest.u128()?, rest.u64()?);
             }
         }
         let _links = rest.take(32)?;
         let digest = hash(CONTEXT, &[rest.since(start)]);
-        Ok(Header { network, level, index, epoch, time_us, state, supply, sent, received, committee, next, digest })
+        Ok(Header {
+            network,
+            level,
+            index,
+            epoch,
+            time_us,
+            state,
+            supply,
+            sent,
+            received,
+            committee,
+            next,
+            digest,
+        })
     }
 
-    /// The header's leaf in a cut. Its tag and width differ from those of the nodes above it, so neither passes for the other. It names
-    /// the shard's level, so a path has only one length.
+    /// The header's leaf in a cut. Its tag and width differ from those of the nodes above it, so
+    /// neither passes for the other. It names the shard's level, so a path has only one length.
     pub(crate) fn leaf(&self, poseidon: &mut Poseidon) -> Fr {
         let pairs = self.sent.iter().flatten().zip(self.received.iter().flatten());
-        let flows: Vec<Fr> = pairs.flat_map(|(sent, received)| [*sent, *received]).map(Fr::from).collect();
+        let flows: Vec<Fr> =
+            pairs.flat_map(|(sent, received)| [*sent, *received]).map(Fr::from).collect();
         let flows = poseidon.hash_many(&flows);
-        let address = u128::from(self.network) << 40 | u128::from(self.level) << 32 | u128::from(self.index);
+        let address =
+            u128::from(self.network) << 40 | u128::from(self.level) << 32 | u128::from(self.index);
         let [epoch, time, supply] = [self.epoch, self.time_us, self.supply].map(Fr::from);
         let [high, low] = halves(&self.digest);
-        poseidon.hash(&[TAG.into(), address.into(), epoch, time, supply, self.committee, self.next, high, low, flows])
+        poseidon.hash(&[
+            TAG.into(),
+            address.into(),
+            epoch,
+            time,
+            supply,
+            self.committee,
+            self.next,
+            high,
+            low,
+            flows,
+        ])
     }
 
     /// Whether both headers name the same network and shard.

@@ -1,7 +1,7 @@
 //! A piece of a shared object's state, or its absence, in a shard's state.
 //!
-//! Bytes: object (32), key (length u16, then the key), value (0, or 1, length u32 and the value), and to the end the object trie's proof in its own
-//! encoding (smt-trie-proof).
+//! Bytes: object (32), key (length u16, then the key), value (0, or 1, length u32 and the value),
+//! and to the end the object trie's proof in its own encoding (smt-trie-proof).
 
 use crate::path_error::PathError;
 use crate::read::{Malformed, Rest, hash};
@@ -39,17 +39,27 @@ impl ObjectEntry {
         let value = match rest.u8()? {
             0 => None,
             1 => {
-                let length = usize::try_from(rest.u32()?).map_err(|_| Malformed("it ends early"))?;
+                let length =
+                    usize::try_from(rest.u32()?).map_err(|_| Malformed("it ends early"))?;
                 Some(rest.take(length)?)
             }
             _ => return Err(Malformed("a value is there or not").into()),
         };
         let proof = Proof::decode(rest.0).map_err(|_| Malformed("no trie proof"))?;
         let root = Root { hash: state.objects, sum: 0 };
-        let shown = proof.verify(&root, &hash(KEY_CONTEXT, &[&object, key])).map_err(|_| PathError::Trie)?;
-        if shown.value() != value.map(|value| hash(VALUE_CONTEXT, &[value])).as_ref().map(|digest| &digest[..]) {
+        let shown = proof
+            .verify(&root, &hash(KEY_CONTEXT, &[&object, key]))
+            .map_err(|_| PathError::Trie)?;
+        if shown.value()
+            != value.map(|value| hash(VALUE_CONTEXT, &[value])).as_ref().map(|digest| &digest[..])
+        {
             return Err(PathError::Trie);
         }
-        Ok(ObjectEntry { object, epoch: state.header.epoch, key: key.to_vec(), value: value.map(<[u8]>::to_vec) })
+        Ok(ObjectEntry {
+            object,
+            epoch: state.header.epoch,
+            key: key.to_vec(),
+            value: value.map(<[u8]>::to_vec),
+        })
     }
 }

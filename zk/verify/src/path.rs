@@ -1,9 +1,12 @@
-//! Paths from a proven global root to a header, from there to its shard's state, and on to an account, a payment or a shared object.
+//! Paths from a proven global root to a header, from there to its shard's state, and on to an
+//! account, a payment or a shared object.
 //!
-//! Bytes: kind (1: an [account](mod@crate::account), 2: a [payment](mod@crate::payment), 3: a value in an
-//! [object](mod@crate::object)'s state), [header](mod@crate::header), siblings of the header's leaf (two of 32 bytes a level, the leaf's
-//! level first), what S is the hash of beside the account trie's sum, which is the header's supply (roots of accounts,
-//! outbox, cursors, history and objects, 32 each; end of the log: position u64, entry 32), and then what the kind has.
+//! Bytes: kind (1: an [account](mod@crate::account), 2: a [payment](mod@crate::payment), 3: a value
+//! in an [object](mod@crate::object)'s state), [header](mod@crate::header), siblings of the
+//! header's leaf (two of 32 bytes a level, the leaf's level first), what S is the hash of beside
+//! the account trie's sum, which is the header's supply (roots of accounts, outbox, cursors,
+//! history and objects, 32 each; end of the log: position u64, entry 32), and then what the kind
+//! has.
 //!
 //! A [link](mod@crate::link) may stand before the path: the byte 5, its length (u32) and its bytes.
 
@@ -24,7 +27,8 @@ const LINK: u8 = 5;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Path {
-    /// The header that it goes through. Its time is the date of what is shown; other shards' headers in the proof may be much newer.
+    /// The header that it goes through. Its time is the date of what is shown; other shards'
+    /// headers in the proof may be much newer.
     pub header: Header,
     /// What is at its end.
     pub shown: Shown,
@@ -34,7 +38,8 @@ pub struct Path {
 }
 
 impl Path {
-    /// Checks that this state is that of `earlier`, or continues it. Both must have been verified under one genesis hash.
+    /// Checks that this state is that of `earlier`, or continues it. Both must have been verified
+    /// under one genesis hash.
     ///
     /// # Errors
     /// [`LinkError`].
@@ -49,12 +54,22 @@ impl Path {
         if new.epoch == old.epoch {
             return if new == old { Ok(()) } else { Err(LinkError::Header(old.epoch)) };
         }
-        let link = self.link.filter(|link| link.epoch == old.epoch).ok_or(LinkError::Missing(old.epoch))?;
+        let link = self
+            .link
+            .filter(|link| link.epoch == old.epoch)
+            .ok_or(LinkError::Missing(old.epoch))?;
         if link.history != earlier.history {
             return Err(LinkError::History(old.epoch));
         }
-        // A header may claim less received or sent money than its own history shows, so the totals are compared too.
-        if new.received.iter().flatten().zip(old.received.iter().flatten()).any(|(new, old)| new < old) {
+        // A header may claim less received or sent money than its own history shows, so the totals
+        // are compared too.
+        if new
+            .received
+            .iter()
+            .flatten()
+            .zip(old.received.iter().flatten())
+            .any(|(new, old)| new < old)
+        {
             return Err(LinkError::Credits(old.epoch));
         }
         if new.sent.iter().flatten().zip(old.sent.iter().flatten()).any(|(new, old)| new < old) {
@@ -100,7 +115,11 @@ impl Shown {
 }
 
 /// Checks a path, and its link if it has one, against a global root.
-pub(crate) fn verify(mut rest: Rest<'_>, global_root: &[u8; 32], poseidon: &mut Poseidon) -> Result<Path, PathError> {
+pub(crate) fn verify(
+    mut rest: Rest<'_>,
+    global_root: &[u8; 32],
+    poseidon: &mut Poseidon,
+) -> Result<Path, PathError> {
     let (mut kind, mut link) = (rest.u8()?, None);
     if kind == LINK {
         let length = usize::try_from(rest.u32()?).map_err(|_| Malformed("it ends early"))?;

@@ -12,7 +12,8 @@ pub enum PathError {
     /// The header is not in the cut.
     #[error("the header does not lead to the proven root")]
     Root,
-    /// The account, the payer or the object lives in another shard, so this one says nothing about it.
+    /// The account, the payer or the object lives in another shard, so this one says nothing about
+    /// it.
     #[error("the account or object lives in another shard than the header's")]
     Shard,
     /// The roots are not those of the header.
@@ -33,7 +34,11 @@ pub enum PathError {
     /// The link's consistency proof does not end at the shard's history.
     #[error("the link does not lead to the shard's history")]
     Consistency,
-    /// A hand-over in the link lacks a quorum, or the hand-overs do not lead to the header's committee.
-    #[error("the link's hand-overs are not signed by their committees, or do not lead to the header's committee")]
+    /// A hand-over in the link lacks a quorum, or the hand-overs do not lead to the header's
+    /// committee.
+    #[error(
+        "the link's hand-overs are not signed by their committees, or do not lead to the header's \
+         committee"
+    )]
     HandOver,
 }

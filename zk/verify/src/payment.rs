@@ -1,10 +1,12 @@
 //! A payment in a shard's history: signed by its payer, and among the transactions of an epoch.
 //!
-//! Bytes: signed payment, epoch (u64), number of the epoch's transactions (u32), root of their trie (32), the epoch's position in the history
-//! (length u16, then the proof) and to the end the trie's proof of the slot, both in their own encoding (smt-trie-proof).
+//! Bytes: signed payment, epoch (u64), number of the epoch's transactions (u32), root of their trie
+//! (32), the epoch's position in the history (length u16, then the proof) and to the end the trie's
+//! proof of the slot, both in their own encoding (smt-trie-proof).
 //!
-//! A signed payment: network (u32), payer's key (32), seq (u64), payee (32), amount (u64), memo (length u32, at most 64 bytes unless it is a call), after (u64),
-//! signature (64). Numbers are little endian.
+//! A signed payment: network (u32), payer's key (32), seq (u64), payee (32), amount (u64), memo
+//! (length u32, at most 64 bytes unless it is a call), after (u64), signature (64). Numbers are
+//! little endian.
 
 use crate::path_error::PathError;
 use crate::read::{Malformed, Rest, hash};
@@ -72,10 +74,13 @@ impl Payment {
 
         let (epoch, count, transactions) = (rest.u64()?, rest.u32()?, rest.array()?);
         let length = usize::from(rest.u16()?);
-        let history = InclusionProof::decode(rest.take(length)?).map_err(|_| Malformed("no proof of a history"))?;
-        let entry = hash(EPOCH_TRANSACTIONS, &[&epoch.to_le_bytes(), &transactions, &count.to_le_bytes()]);
+        let history = InclusionProof::decode(rest.take(length)?)
+            .map_err(|_| Malformed("no proof of a history"))?;
+        let entry =
+            hash(EPOCH_TRANSACTIONS, &[&epoch.to_le_bytes(), &transactions, &count.to_le_bytes()]);
         // The first epoch is entry 0, and each has one.
-        let is_its_place = history.index().checked_add(1) == Some(epoch) && history.size() == state.header.epoch;
+        let is_its_place =
+            history.index().checked_add(1) == Some(epoch) && history.size() == state.header.epoch;
         if !is_its_place || history_commitment(&history.root(&entry)) != state.history {
             return Err(PathError::History);
         }

@@ -1,11 +1,14 @@
 //! Poseidon over the scalar field of BN254 with circom's parameters, from its definition alone.
 //!
-//! x^5, 8 full rounds, and as many partial ones as the width asks for. Round constants and matrix are drawn from the Grain
-//! LFSR as the paper's appendix says, so no table is carried along. Source: Grassi et al., "Poseidon" (2021), appendix E.
+//! x^5, 8 full rounds, and as many partial ones as the width asks for. Round constants and matrix
+//! are drawn from the Grain LFSR as the paper's appendix says, so no table is carried along.
+//! Source: Grassi et al., "Poseidon" (2021), appendix E.
 
 use alloc::vec::Vec;
 use ark_bn254::Fr;
-use ark_ff::{AdditiveGroup as _, BigInt, Field as _, PrimeField as _, serial_batch_inversion_and_mul};
+use ark_ff::{
+    AdditiveGroup as _, BigInt, Field as _, PrimeField as _, serial_batch_inversion_and_mul,
+};
 
 /// Full rounds, half of them before the partial ones.
 const FULL: usize = 8;
@@ -16,7 +19,8 @@ const INPUTS_MAX: usize = 12;
 /// Bits of a drawn number.
 const BITS: u32 = 254;
 
-/// What self-shrinking leaves of eight bits, the oldest lowest: how many, and themselves, the oldest highest.
+/// What self-shrinking leaves of eight bits, the oldest lowest: how many, and themselves, the
+/// oldest highest.
 const SHRUNK: [(u32, u64); 256] = {
     let (mut table, mut byte) = ([(0, 0); 256], 0);
     while byte < 256 {
@@ -37,13 +41,22 @@ const SHRUNK: [(u32, u64); 256] = {
 struct Grain {
     /// The next 80 bits, the oldest lowest.
     state: u128,
-    /// How many bits are made and not used yet, and they, the youngest lowest. Above them stand used ones.
+    /// How many bits are made and not used yet, and they, the youngest lowest. Above them stand
+    /// used ones.
     ready: (u32, u64),
 }
 
 impl Grain {
     fn new(width: u64, partial: u64) -> Grain {
-        let fields = [(1, 2), (0, 4), (u64::from(BITS), 12), (width, 12), (8, 10), (partial, 10), ((1 << 30) - 1, 30)];
+        let fields = [
+            (1, 2),
+            (0, 4),
+            (u64::from(BITS), 12),
+            (width, 12),
+            (8, 10),
+            (partial, 10),
+            ((1 << 30) - 1, 30),
+        ];
         let (mut state, mut index) = (0u128, 0u32);
         for (value, size) in fields {
             for bit in (0..size).rev() {
@@ -107,13 +120,18 @@ impl Permutation {
             // What is not below the modulus is drawn again.
             constants.extend(Fr::from_bigint(grain.number()));
         }
-        // x_i and y_j differ for these widths, so no sum is drawn twice (the paper would draw again).
+        // x_i and y_j differ for these widths, so no sum is drawn twice (the paper would draw
+        // again).
         let drawn: Vec<Fr> = (0..2 * width).map(|_| reduced(grain.number())).collect();
         let (x, y) = drawn.split_at(width);
         // Each is 1 / (x_i + y_j); one inversion serves all.
         let mut elements: Vec<Fr> = x.iter().flat_map(|x| y.iter().map(move |y| *x + y)).collect();
         serial_batch_inversion_and_mul(&mut elements, &Fr::ONE);
-        Permutation { partial, constants, matrix: elements.chunks(width).map(<[Fr]>::to_vec).collect() }
+        Permutation {
+            partial,
+            constants,
+            matrix: elements.chunks(width).map(<[Fr]>::to_vec).collect(),
+        }
     }
 
     /// The first element after all rounds, from (0, inputs).
@@ -129,7 +147,11 @@ impl Permutation {
                     *element *= element.square().square();
                 }
             }
-            state = self.matrix.iter().map(|row| row.iter().zip(&state).map(|(m, s)| *m * s).sum()).collect();
+            state = self
+                .matrix
+                .iter()
+                .map(|row| row.iter().zip(&state).map(|(m, s)| *m * s).sum())
+                .collect();
         }
         state[0]
     }
@@ -151,7 +173,9 @@ pub(crate) struct Poseidon([Option<Permutation>; INPUTS_MAX]);
 impl Poseidon {
     /// Of 1 to 12 elements.
     pub(crate) fn hash(&mut self, inputs: &[Fr]) -> Fr {
-        self.0[inputs.len() - 1].get_or_insert_with(|| Permutation::new(inputs.len() + 1)).hash(inputs)
+        self.0[inputs.len() - 1]
+            .get_or_insert_with(|| Permutation::new(inputs.len() + 1))
+            .hash(inputs)
     }
 
     /// Of a list: its length first, then the hash so far with the next up to 11 elements.
@@ -175,7 +199,10 @@ mod tests {
     fn hashes_are_circoms() {
         // circomlibjs 0.1.7, as in consensus/crypto/vectors/poseidon.json.
         let (mut poseidon, one) = (Poseidon::default(), Fr::ONE);
-        let hash: Fr = "18586133768512220936620570745912940619677854269274689475585506675881198879027".parse().unwrap();
+        let hash: Fr =
+            "18586133768512220936620570745912940619677854269274689475585506675881198879027"
+                .parse()
+                .unwrap();
         assert_eq!(poseidon.hash(&[one]), hash);
     }
 }

@@ -1,4 +1,5 @@
-//! The first part of every path: from the proven global root to a shard's header, and to the roots of its state.
+//! The first part of every path: from the proven global root to a shard's header, and to the roots
+//! of its state.
 
 use crate::header::Header;
 use crate::path_error::PathError;
@@ -36,7 +37,9 @@ impl State {
         poseidon: &mut Poseidon,
     ) -> Result<State, PathError> {
         let header = Header::read(rest)?;
-        if climb(header.leaf(poseidon), header.level, header.index, rest, poseidon)? != element(global_root)? {
+        if climb(header.leaf(poseidon), header.level, header.index, rest, poseidon)?
+            != element(global_root)?
+        {
             return Err(PathError::Root);
         }
         let accounts: [u8; 32] = rest.array()?;
@@ -45,7 +48,9 @@ impl State {
         let objects: [u8; 32] = rest.array()?;
         let log = rest.take(8 + 32)?;
         let supply = header.supply.to_le_bytes();
-        if hash(STATE_CONTEXT, &[&accounts, &supply, links, &history, &objects, log]) != header.state {
+        if hash(STATE_CONTEXT, &[&accounts, &supply, links, &history, &objects, log])
+            != header.state
+        {
             return Err(PathError::State);
         }
         Ok(State { header, accounts, history, objects })
@@ -53,12 +58,19 @@ impl State {
 
     /// Whether an address lives in this shard.
     pub(crate) fn contains(&self, address: &[u8; 32]) -> bool {
-        leading_trits(address) / 3u64.pow(LEADING - u32::from(self.header.level)) == u64::from(self.header.index)
+        leading_trits(address) / 3u64.pow(LEADING - u32::from(self.header.level))
+            == u64::from(self.header.index)
     }
 }
 
 /// The root above a leaf with the siblings that follow in `rest`.
-fn climb(leaf: Fr, level: u8, mut index: u32, rest: &mut Rest<'_>, poseidon: &mut Poseidon) -> Result<Fr, Malformed> {
+fn climb(
+    leaf: Fr,
+    level: u8,
+    mut index: u32,
+    rest: &mut Rest<'_>,
+    poseidon: &mut Poseidon,
+) -> Result<Fr, Malformed> {
     let mut node = leaf;
     for _ in 0..level {
         let [first, second] = [element(&rest.array()?)?, element(&rest.array()?)?];

@@ -9,7 +9,8 @@ use ark_bn254::Fr;
 
 /// Stands before the fields of a claim.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0\0smt claim");
-/// Sums of money that a claim has for the triangles outside its own: six levels, two siblings, sent and received.
+/// Sums of money that a claim has for the triangles outside its own: six levels, two siblings, sent
+/// and received.
 const FLOWS: usize = 6 * 2 * 2;
 /// The largest `Step` has places for 3^3 shards.
 const SPAN_MAX: u8 = 3;
@@ -23,11 +24,12 @@ pub const PROOF_FILE_BYTES: usize = 1 + STATE_BYTES + PROOF_BYTES + OPENING_BYTE
 /// First byte of a proof file.
 pub const PROOF_FILE_VERSION: u8 = 3;
 
-/// What a proof is about: the state of a network. Its bytes: the fields in this order, elements of the field (the
-/// 32-byte ones) big endian, numbers little endian.
+/// What a proof is about: the state of a network. Its bytes: the fields in this order, elements of
+/// the field (the 32-byte ones) big endian, numbers little endian.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct State {
-    /// Poseidon of the hashes of the verifying keys of `Step` and `Join`. The second is 0 if one `Step` covers the network.
+    /// Poseidon of the hashes of the verifying keys of `Step` and `Join`. The second is 0 if one
+    /// `Step` covers the network.
     pub keys: [u8; 32],
     /// The genesis hash.
     pub genesis: [u8; 32],
@@ -35,9 +37,11 @@ pub struct State {
     pub global_root: [u8; 32],
     /// All money there is, base units, that in flight included.
     pub supply: u64,
-    /// The sum of all shards' epochs; 0 at genesis. Nodes order proofs by it, but a higher sum may hide an older header of one shard.
+    /// The sum of all shards' epochs; 0 at genesis. Nodes order proofs by it, but a higher sum may
+    /// hide an older header of one shard.
     pub epochs: u128,
-    /// Time of the oldest header, microseconds since the Unix epoch; 0 if a shard is still at genesis.
+    /// Time of the oldest header, microseconds since the Unix epoch; 0 if a shard is still at
+    /// genesis.
     pub oldest_us: u64,
 }
 
@@ -54,7 +58,8 @@ impl State {
     }
 }
 
-/// What genesis fixes beside the supply and the keys, which the state has. Bytes: the fields in this order.
+/// What genesis fixes beside the supply and the keys, which the state has. Bytes: the fields in
+/// this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Opening {
     /// Number of the network.
@@ -67,10 +72,12 @@ pub struct Opening {
     pub padding: u8,
 }
 
-/// The padding of 3^`level` shards in a `Step` with 3^`span` places: bit h is set if the root gets two empty siblings of height h.
+/// The padding of 3^`level` shards in a `Step` with 3^`span` places: bit h is set if the root gets
+/// two empty siblings of height h.
 ///
-/// The genesis hash does not name it, and need not: with any other padding, the headers of genesis lie at a depth where the circuits
-/// have no headers, so there is no proof. The file states no height, because all heights above a `Step` look alike to the verifier.
+/// The genesis hash does not name it, and need not: with any other padding, the headers of genesis
+/// lie at a depth where the circuits have no headers, so there is no proof. The file states no
+/// height, because all heights above a `Step` look alike to the verifier.
 #[must_use]
 pub fn padding(level: u8, span: u8) -> u8 {
     (level..span.min(SPAN_MAX)).map(|height| 1 << height).sum()
@@ -78,12 +85,21 @@ pub fn padding(level: u8, span: u8) -> u8 {
 
 impl Opening {
     fn read(rest: &mut Rest<'_>) -> Result<Opening, Malformed> {
-        let opening =
-            Opening { network: rest.u32()?, file: rest.array()?, global_root: rest.array()?, padding: rest.u8()? };
-        if opening.padding >> SPAN_MAX == 0 { Ok(opening) } else { Err(Malformed("no circuit has this padding")) }
+        let opening = Opening {
+            network: rest.u32()?,
+            file: rest.array()?,
+            global_root: rest.array()?,
+            padding: rest.u8()?,
+        };
+        if opening.padding >> SPAN_MAX == 0 {
+            Ok(opening)
+        } else {
+            Err(Malformed("no circuit has this padding"))
+        }
     }
 
-    /// Whether this is the genesis hash of a network with the state's supply, proven under the keys that the state names.
+    /// Whether this is the genesis hash of a network with the state's supply, proven under the keys
+    /// that the state names.
     ///
     /// # Errors
     /// [`Malformed`] if a root or hash is not below the modulus.
@@ -91,7 +107,8 @@ impl Opening {
         let [high, low] = halves(&self.file);
         let root = element(&self.global_root)?;
         let keys = element(&state.keys)?;
-        let hash = poseidon.hash(&[Fr::from(self.network), high, low, root, Fr::from(state.supply), keys]);
+        let hash =
+            poseidon.hash(&[Fr::from(self.network), high, low, root, Fr::from(state.supply), keys]);
         Ok(hash == element(&state.genesis)?)
     }
 
@@ -111,8 +128,8 @@ impl Opening {
     }
 }
 
-/// A state, its proof, and what opens its genesis hash. Bytes: the version (3), the state, the proof, the opening: 326 at every
-/// age and height of a network.
+/// A state, its proof, and what opens its genesis hash. Bytes: the version (3), the state, the
+/// proof, the opening: 326 at every age and height of a network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProofFile {
     /// The state.
@@ -128,7 +145,11 @@ impl ProofFile {
         if rest.array()? != [PROOF_FILE_VERSION] {
             return Err(Malformed("another version"));
         }
-        Ok(ProofFile { state: State::read(rest)?, proof: rest.array()?, opening: Opening::read(rest)? })
+        Ok(ProofFile {
+            state: State::read(rest)?,
+            proof: rest.array()?,
+            opening: Opening::read(rest)?,
+        })
     }
 
     /// Reads a proof file's bytes. Nothing is verified.
@@ -165,8 +186,8 @@ impl ProofFile {
 
     /// The one public input of the proof: the hash of the claim about the whole network.
     ///
-    /// A file has no say in what makes a claim global: it starts at the root of genesis, its sums were checked, it has the money of
-    /// genesis, and no money crosses its border.
+    /// A file has no say in what makes a claim global: it starts at the root of genesis, its sums
+    /// were checked, it has the money of genesis, and no money crosses its border.
     ///
     /// # Errors
     /// [`Malformed`] if a 32-byte field is not below the modulus.
@@ -176,7 +197,8 @@ impl ProofFile {
 
     pub(crate) fn claim_with(&self, poseidon: &mut Poseidon) -> Result<Fr, Malformed> {
         let ProofFile { state, opening, .. } = self;
-        let [origin, root] = opening.padded([element(&opening.global_root)?, element(&state.global_root)?], poseidon);
+        let [origin, root] = opening
+            .padded([element(&opening.global_root)?, element(&state.global_root)?], poseidon);
         let balanced = 1;
         let sums = [balanced, u128::from(state.supply), u128::from(state.oldest_us), state.epochs];
         let sums: Vec<Fr> = sums.into_iter().chain([0; FLOWS]).map(Fr::from).collect();

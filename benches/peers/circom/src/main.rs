@@ -1,5 +1,5 @@
-//! An independent check of our prover: ark-circom computes the witness and the proof from our circuit and key, and the light client
-//! accepts the proof. Prints what each step costs.
+//! An independent check of our prover: ark-circom computes the witness and the proof from our
+//! circuit and key, and the light client accepts the proof. Prints what each step costs.
 //!
 //!     circom FOLDER CIRCUITS
 //!
@@ -22,7 +22,8 @@ const NAME: &str = "step-3-3-2";
 
 fn cpu() -> Duration {
     let time = clock_gettime(ClockId::ProcessCPUTime);
-    Duration::from_secs(time.tv_sec.unsigned_abs()) + Duration::from_nanos(time.tv_nsec.unsigned_abs())
+    Duration::from_secs(time.tv_sec.unsigned_abs())
+        + Duration::from_nanos(time.tv_nsec.unsigned_abs())
 }
 
 /// Most memory so far, MiB.
@@ -45,19 +46,27 @@ fn main() -> Result<()> {
         .map_err(|_| anyhow!("usage: circom FOLDER CIRCUITS"))?;
     let file = |folder: &str, kind: &str| PathBuf::from(folder).join(format!("{NAME}.{kind}"));
     let (key, mut builder) = timed("reading key and circuit", || {
-        let mut zkey = BufReader::new(File::open(file(&folder, "zkey")).context("opening the key")?);
+        let mut zkey =
+            BufReader::new(File::open(file(&folder, "zkey")).context("opening the key")?);
         let (key, _) = read_zkey(&mut zkey)?;
         let config = CircomConfig::<Fr>::new(file(&circuits, "wasm"), file(&circuits, "r1cs"));
         anyhow::Ok((key, CircomBuilder::new(config.map_err(|error| anyhow!("{error:#}"))?)))
     })?;
     builder.load_input_json(file(&folder, "json")).map_err(|error| anyhow!("{error:#}"))?;
     let circuit = timed("witness", || builder.build()).map_err(|error| anyhow!("{error:#}"))?;
-    let proof = timed("proof", || Groth16::<Bn254, CircomReduction>::prove(&key, circuit, &mut rand::rngs::OsRng))?;
+    let proof = timed("proof", || {
+        Groth16::<Bn254, CircomReduction>::prove(&key, circuit, &mut rand::rngs::OsRng)
+    })?;
 
     let blank = std::fs::read(file(&folder, "blank")).context("reading the blank proof file")?;
     let mut filled = ProofFile::from_bytes(&blank)?;
     proof.serialize_compressed(filled.proof.as_mut_slice())?;
-    let verified = timed("verification", || smt_verify::verify_development(&filled.to_bytes(), &filled.state.genesis))?;
-    println!("the light client accepts ark-circom's proof of a supply of {}", verified.state.supply);
+    let verified = timed("verification", || {
+        smt_verify::verify_development(&filled.to_bytes(), &filled.state.genesis)
+    })?;
+    println!(
+        "the light client accepts ark-circom's proof of a supply of {}",
+        verified.state.supply
+    );
     Ok(())
 }

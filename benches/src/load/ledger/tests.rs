@@ -15,7 +15,8 @@ struct Bench {
 }
 
 impl Bench {
-    /// One shard of three replicas, everything through replica 0, read at replica 1; given up after 10 s.
+    /// One shard of three replicas, everything through replica 0, read at replica 1; given up after
+    /// 10 s.
     fn new(accounts_per_shard: u32) -> Bench {
         Bench::with(0, accounts_per_shard, PLAN)
     }
@@ -54,7 +55,14 @@ impl Bench {
 
     fn tell_from(&mut self, shard: u32, reader: u8, stage: Stage, sent: &Outgoing, now: u64) {
         let id = payment(sent).payment.id();
-        self.ledger.notified(shard, reader, stage, &[Prefix::of(id.0.as_bytes())], now, &mut self.figures);
+        self.ledger.notified(
+            shard,
+            reader,
+            stage,
+            &[Prefix::of(id.0.as_bytes())],
+            now,
+            &mut self.figures,
+        );
     }
 
     fn tick(&mut self, now: u64) {
@@ -67,7 +75,9 @@ impl Bench {
         for now in seconds.map(|second| second * SECOND) {
             self.tick(now);
             let queues = 0..self.ledger.queues.len();
-            used.extend(queues.filter(|queue| !self.ledger.outgoing(*queue, now, 0, &mut self.figures).is_empty()));
+            used.extend(queues.filter(|queue| {
+                !self.ledger.outgoing(*queue, now, 0, &mut self.figures).is_empty()
+            }));
         }
         used
     }
@@ -102,7 +112,10 @@ fn payment_counts_only_by_the_word_of_a_replica_that_is_not_its_gateway() {
         (1, 1, 1, 1, 1)
     );
     assert_eq!((bench.ledger.open(), bench.ledger.tails()), (0, 0));
-    assert!(bench.ledger.pending.iter().all(|pending| pending.id.is_none()) && bench.ledger.ids.is_empty());
+    assert!(
+        bench.ledger.pending.iter().all(|pending| pending.id.is_none())
+            && bench.ledger.ids.is_empty()
+    );
     assert_eq!(bench.figures.all().latencies().certified.unwrap().count, 1);
 }
 
@@ -211,7 +224,11 @@ fn unanswered_or_taken_payment_times_out_and_may_be_final_later() {
         bench.tell(1, Stage::Final, &sent[0], 12 * SECOND);
         let counts = bench.adds_up();
         assert_eq!((counts.timed_out, counts.r#final), (1, 0), "late is late");
-        assert_eq!(payment(&bench.send(12 * SECOND)[0]).payment.seq.0, 1, "and the account goes on");
+        assert_eq!(
+            payment(&bench.send(12 * SECOND)[0]).payment.seq.0,
+            1,
+            "and the account goes on"
+        );
         assert!(bench.figures.all().latencies().certified.is_none());
     }
 }
@@ -241,7 +258,8 @@ fn unanswered_payment_goes_round_the_gateways_of_its_shard_even_after_its_timeou
 fn payment_leaves_a_failed_gateway_at_once_and_a_busy_one_later() {
     for (kind, wanted) in [("behind", [1, 2, 0, 1]), ("overloaded", [0, 0, 0, 1])] {
         let mut bench = Bench::new(1);
-        bench.ledger = LoadLedger::new(accounts(0, 3, PLAN), 1, Rules::new(3, None, 10 * SECOND, 0));
+        bench.ledger =
+            LoadLedger::new(accounts(0, 3, PLAN), 1, Rules::new(3, None, 10 * SECOND, 0));
         bench.arrive(0);
         let key = bench.send(0)[0].key;
         for (second, queue) in (0..).zip(wanted) {
@@ -299,7 +317,11 @@ fn lost_call_is_sent_again_and_a_full_queue_is_not_a_send() {
     bench.ledger.lost(&[sent[1].key], false, 2, &mut bench.figures);
     bench.tick(11 * SECOND);
     let counts = bench.adds_up();
-    assert_eq!((counts.timed_out, counts.expired), (1, 1), "nobody knows of the first; the second never left");
+    assert_eq!(
+        (counts.timed_out, counts.expired),
+        (1, 1),
+        "nobody knows of the first; the second never left"
+    );
     assert_eq!((counts.refusals["connection_lost"], counts.refusals["not_sent"]), (1, 1));
 }
 
@@ -314,7 +336,10 @@ fn credited_is_told_by_the_payees_shard() {
     assert_eq!((counts.cross_shard, counts.credited, bench.ledger.tails()), (1, 0, 1));
     bench.tell_from(2, 1, Stage::Credited, &sent[0], 3);
     assert_eq!((bench.adds_up().credited, bench.ledger.tails()), (1, 0));
-    assert!(bench.figures.cross.latencies().credited.is_some() && bench.figures.same.latencies().r#final.is_none());
+    assert!(
+        bench.figures.cross.latencies().credited.is_some()
+            && bench.figures.same.latencies().r#final.is_none()
+    );
 }
 
 #[test]

@@ -39,16 +39,25 @@ fn upper_case_is_read_and_mixed_case_is_not() {
 
 #[test]
 fn prefix_length_and_form_are_told_apart() {
-    let encode = |hrp, data: &[u8]| bech32::encode_lower::<Bech32m>(Prefix::parse(hrp).unwrap(), data).unwrap();
+    let encode = |hrp, data: &[u8]| {
+        bech32::encode_lower::<Bech32m>(Prefix::parse(hrp).unwrap(), data).unwrap()
+    };
     assert_eq!(Address::parse(&encode("bc", &[1; 32])), Err(AddressError::Prefix));
-    assert_eq!(Address::parse(&encode("smt", &[1; 31])), Err(AddressError::Length { got: 50, want: 52 }));
-    assert_eq!(Address::parse(&encode("smt", &[1; 33])), Err(AddressError::Length { got: 53, want: 52 }));
+    assert_eq!(
+        Address::parse(&encode("smt", &[1; 31])),
+        Err(AddressError::Length { got: 50, want: 52 })
+    );
+    assert_eq!(
+        Address::parse(&encode("smt", &[1; 33])),
+        Err(AddressError::Length { got: 53, want: 52 })
+    );
     assert!(matches!(Address::parse("smt"), Err(AddressError::Form(_))));
     assert!(matches!(Address::parse(""), Err(AddressError::Form(_))));
     assert!(Address::parse("smt1").is_err());
     assert!(Address::parse(&"smt1".repeat(10_000)).is_err());
     // The older checksum of bech32 (without m) is another code.
-    let old = bech32::encode_lower::<bech32::Bech32>(Prefix::parse("smt").unwrap(), &[1; 32]).unwrap();
+    let old =
+        bech32::encode_lower::<bech32::Bech32>(Prefix::parse("smt").unwrap(), &[1; 32]).unwrap();
     assert_eq!(Address::parse(&old), Err(AddressError::Checksum));
 }
 
@@ -160,8 +169,10 @@ fn addresses_are_ordered_as_their_bytes() {
         bytes[byte] = value;
         bytes
     };
-    let all: Vec<_> =
-        [0, 7, 8, 31].into_iter().flat_map(|byte| [0, 7, 8, 255].map(|value| with(byte, value))).collect();
+    let all: Vec<_> = [0, 7, 8, 31]
+        .into_iter()
+        .flat_map(|byte| [0, 7, 8, 255].map(|value| with(byte, value)))
+        .collect();
     for (one, other) in all.iter().flat_map(|one| all.iter().map(move |other| (one, other))) {
         assert_eq!(Address(*one).cmp(&Address(*other)), one.cmp(other));
     }

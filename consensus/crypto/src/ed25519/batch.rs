@@ -1,19 +1,23 @@
 //! The equation of a batch, and who evaluates it.
 //!
-//! A signature (R, S) under A for the hash k = H(R ‖ A ‖ message) is valid if 8·(S·B − k·A − R) = 0. The batch asks
-//! whether 8·Σ zᵢ·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ) = 0, as one sum of multiples: one term for B, one for each *different* key, and one for
-//! each R, whose coefficient zᵢ has half the length.
+//! A signature (R, S) under A for the hash k = H(R ‖ A ‖ message) is valid if 8·(S·B − k·A −
+//! R) = 0. The batch asks whether 8·Σ zᵢ·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ) = 0, as one sum of multiples: one term
+//! for B, one for each *different* key, and one for each R, whose coefficient zᵢ has half the
+//! length.
 //!
-//! **Why our own and not the library's.** `ed25519-zebra` has the same equation over `curve25519-dalek`, which works on
-//! one point at a time. The two square roots of a signature are then more than half of its cost, and the additions use
-//! half the multiplier. With eight points side by side a batch of 1,024 takes a quarter of the time with AVX-512 IFMA,
-//! and half with plain AVX-512 ([`super::lanes`]). The same code gains too little with AVX2. Without AVX-512, dalek does the sum; keys
-//! that a [`KeyCache`] knows are then spared one root. `benches/signatures.rs` has them all beside each other.
+//! **Why our own and not the library's.** `ed25519-zebra` has the same equation over
+//! `curve25519-dalek`, which works on one point at a time. The two square roots of a signature are
+//! then more than half of its cost, and the additions use half the multiplier. With eight points
+//! side by side a batch of 1,024 takes a quarter of the time with AVX-512 IFMA, and half with plain
+//! AVX-512 ([`super::lanes`]). The same code gains too little with AVX2. Without AVX-512, dalek
+//! does the sum; keys that a [`KeyCache`] knows are then spared one root. `benches/signatures.rs`
+//! has them all beside each other.
 //!
-//! **Why it is sound.** Let Eᵢ = 8·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ); the factor 8 puts it into the group of prime order ℓ, whatever
-//! small-order parts A and R have. If some Eᵢ is not 0, then for fixed other coefficients one zᵢ mod ℓ at most makes the sum 0,
-//! and zᵢ takes 2¹²⁸ values, all different mod ℓ. Cores have no randomness: the zᵢ come from ChaCha20 keyed by a hash of
-//! all keys, digests and signatures (Fiat–Shamir), so each batch that an attacker tries, at home too, passes with
+//! **Why it is sound.** Let Eᵢ = 8·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ); the factor 8 puts it into the group of
+//! prime order ℓ, whatever small-order parts A and R have. If some Eᵢ is not 0, then for fixed
+//! other coefficients one zᵢ mod ℓ at most makes the sum 0, and zᵢ takes 2¹²⁸ values, all different
+//! mod ℓ. Cores have no randomness: the zᵢ come from ChaCha20 keyed by a hash of all keys, digests
+//! and signatures (Fiat–Shamir), so each batch that an attacker tries, at home too, passes with
 //! chance 2⁻¹²⁸. If every Eᵢ is 0, so is the sum: both ways agree with single checks.
 
 use super::{CONTEXT_BATCH_CHECK, Item, KeyCache, PublicKey};
@@ -52,7 +56,9 @@ impl Engine {
     /// The fastest for `count` signatures on this processor.
     pub(super) fn for_batch(count: usize) -> Engine {
         #[cfg(target_arch = "x86_64")]
-        if lanes::available() && count >= if lanes::has_ifma() { LANES_FROM } else { NARROW_LANES_FROM } {
+        if lanes::available()
+            && count >= if lanes::has_ifma() { LANES_FROM } else { NARROW_LANES_FROM }
+        {
             return Engine::Lanes(if count < WIDE_FROM { 4 } else { 8 });
         }
         Engine::Portable
@@ -63,7 +69,9 @@ impl Engine {
         match self {
             Engine::Portable => 0,
             #[cfg(target_arch = "x86_64")]
-            Engine::Lanes(width) => u128::from(lanes::bias(width)) << 64 | u128::from(lanes::bias(width)),
+            Engine::Lanes(width) => {
+                u128::from(lanes::bias(width)) << 64 | u128::from(lanes::bias(width))
+            }
         }
     }
 }
@@ -88,7 +96,8 @@ impl Sum {
     /// `None` if an S is not below ℓ: that signature is false.
     #[allow(clippy::arithmetic_side_effects, reason = "scalars mod ℓ: no result is out of range")]
     fn of(items: &[Item], bias: u128) -> Option<Sum> {
-        // Fixed width, so the items cannot be cut differently. In one piece, which is hashed several times faster.
+        // Fixed width, so the items cannot be cut differently. In one piece, which is hashed
+        // several times faster.
         let mut bytes = Vec::with_capacity(size_of_val(items));
         for (key, digest, signature) in items {
             bytes.extend_from_slice(&key.0);
@@ -101,8 +110,11 @@ impl Sum {
         // Sorted, so that the signatures of one key follow each other.
         let mut sorted: Vec<&Item> = items.iter().collect();
         sorted.sort_unstable_by_key(|item| item.0);
-        let mut sum =
-            Sum { base: Scalar::ZERO, keys: Vec::with_capacity(items.len()), nonces: Vec::with_capacity(items.len()) };
+        let mut sum = Sum {
+            base: Scalar::ZERO,
+            keys: Vec::with_capacity(items.len()),
+            nonces: Vec::with_capacity(items.len()),
+        };
         for (key, digest, signature) in sorted {
             let (r, s) = signature.halves();
             let s = Option::<Scalar>::from(Scalar::from_canonical_bytes(s))?;
@@ -123,7 +135,10 @@ impl Sum {
 
     fn is_small_portable(&self, cache: Option<&KeyCache>) -> bool {
         let scalars = self.keys.iter().map(|(_, scalar)| *scalar).chain([self.base]);
-        let keys = self.keys.iter().map(|(key, _)| cache.map_or_else(|| key.decompress(), |cache| cache.point(key)));
+        let keys = self
+            .keys
+            .iter()
+            .map(|(key, _)| cache.map_or_else(|| key.decompress(), |cache| cache.point(key)));
         let points = keys.chain([Some(ED25519_BASEPOINT_POINT)]);
         let nonces = self.nonces.iter().map(|(r, _)| CompressedEdwardsY(*r).decompress());
         let sum = EdwardsPoint::optional_multiscalar_mul(
@@ -137,9 +152,12 @@ impl Sum {
     fn is_small_in_lanes(&self, width: u32) -> bool {
         let keys = self.keys.iter().map(|(key, scalar)| (key.0, scalar));
         let base = (ED25519_BASEPOINT_COMPRESSED.0, &self.base);
-        let long: Vec<lanes::Term<4>> =
-            keys.chain([base]).map(|(point, scalar)| (point, lanes::biased(scalar.as_bytes(), width))).collect();
-        let short: Vec<lanes::Term<2>> = self.nonces.iter().map(|(r, bits)| (*r, lanes::words(*bits))).collect();
+        let long: Vec<lanes::Term<4>> = keys
+            .chain([base])
+            .map(|(point, scalar)| (point, lanes::biased(scalar.as_bytes(), width)))
+            .collect();
+        let short: Vec<lanes::Term<2>> =
+            self.nonces.iter().map(|(r, bits)| (*r, lanes::words(*bits))).collect();
         lanes::is_small(width, &long, &short)
     }
 }

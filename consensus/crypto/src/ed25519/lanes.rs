@@ -4,7 +4,8 @@
     clippy::arithmetic_side_effects,
     clippy::cast_possible_truncation,
     clippy::needless_range_loop,
-    reason = "kernel on fixed-size arrays; every index is bounded by a constant length, every number by a digit's width"
+    reason = "kernel on fixed-size arrays; every index is bounded by a constant length, every \
+              number by a digit's width"
 )]
 
 mod field;
@@ -23,7 +24,8 @@ pub(super) fn available() -> bool {
     is_x86_feature_detected!("avx512f")
 }
 
-/// The same for a test that cannot run otherwise. It prints the line by which the report of the tests counts a skip.
+/// The same for a test that cannot run otherwise. It prints the line by which the report of the
+/// tests counts a skip.
 #[cfg(test)]
 pub(super) fn available_or_skip() -> bool {
     if !available() {
@@ -33,15 +35,24 @@ pub(super) fn available_or_skip() -> bool {
 }
 
 /// Whether 8·(Σ long + Σ short) is the neutral point.
-#[allow(unsafe_code, reason = "a function compiled for more than the baseline may only run where that exists")]
+#[allow(
+    unsafe_code,
+    reason = "a function compiled for more than the baseline may only run where that exists"
+)]
 pub(super) fn is_small(width: u32, long: &[Term<4>], short: &[Term<2>]) -> bool {
     assert!(available(), "asked for on a processor that cannot");
     // SAFETY: the processor has what the functions are compiled for, as just seen.
-    unsafe { if width == 8 { sum::is_small::<8>(long, short) } else { sum::is_small::<4>(long, short) } }
+    unsafe {
+        if width == 8 { sum::is_small::<8>(long, short) } else { sum::is_small::<4>(long, short) }
+    }
 }
 
-/// The multiples of a point for [`is_small_fixed`]; `None` without IFMA, where they would gain little. Cost: about 2 ms.
-#[allow(unsafe_code, reason = "a function compiled for more than the baseline may only run where that exists")]
+/// The multiples of a point for [`is_small_fixed`]; `None` without IFMA, where they would gain
+/// little. Cost: about 2 ms.
+#[allow(
+    unsafe_code,
+    reason = "a function compiled for more than the baseline may only run where that exists"
+)]
 pub(super) fn table(mut point: EdwardsPoint) -> Option<Table> {
     if !available() || !has_ifma() {
         return None;
@@ -60,7 +71,10 @@ pub(super) fn table(mut point: EdwardsPoint) -> Option<Table> {
 }
 
 /// Whether 8·(Σ scalar·point − R) is the neutral point.
-#[allow(unsafe_code, reason = "a function compiled for more than the baseline may only run where that exists")]
+#[allow(
+    unsafe_code,
+    reason = "a function compiled for more than the baseline may only run where that exists"
+)]
 pub(super) fn is_small_fixed(terms: [(&Table, Scalar); 2], r: &[u8; 32]) -> bool {
     let terms = terms.map(|(table, scalar)| (table, biased(scalar.as_bytes(), 4)));
     // SAFETY: tables exist only where the processor has what the function is compiled for.

@@ -58,13 +58,19 @@ fn all_14_small_order_encodings_are_weak_and_are_points() {
             encoding[31] |= sign;
             assert!(seen.insert(encoding));
             assert_eq!(PublicKey::from_bytes(encoding), Err(DecodeError::WeakKey));
-            assert_eq!(<PublicKey as Canonical>::from_bytes(&encoding, 32), Err(DecodeError::WeakKey));
-            // The library would take every one of them, and accept R = this point with S = 0 for any message.
+            assert_eq!(
+                <PublicKey as Canonical>::from_bytes(&encoding, 32),
+                Err(DecodeError::WeakKey)
+            );
+            // The library would take every one of them, and accept R = this point with S = 0 for
+            // any message.
             assert!(VerificationKey::try_from(encoding).is_ok());
             let mut forged = [0; 64];
             forged[..32].copy_from_slice(&encoding);
             let forged = ed25519_zebra::Signature::from_bytes(&forged);
-            assert!(VerificationKey::try_from(encoding).unwrap().verify(&forged, b"anything").is_ok());
+            assert!(
+                VerificationKey::try_from(encoding).unwrap().verify(&forged, b"anything").is_ok()
+            );
         }
     }
     assert_eq!(seen.len(), 14);
@@ -97,7 +103,10 @@ fn verify_each_finds_every_false_signature() {
             let want: Vec<bool> = (0..items.len()).map(|i| i != position).collect();
             assert_eq!(verify_each(&items), want);
             for cache in [KeyCache::new(0), KeyCache::new(4)] {
-                assert_eq!([(); 2].map(|()| verify_each_cached(&items, &cache)), [want.clone(), want.clone()]);
+                assert_eq!(
+                    [(); 2].map(|()| verify_each_cached(&items, &cache)),
+                    [want.clone(), want.clone()]
+                );
             }
         }
     }

@@ -57,10 +57,14 @@ fn lists_are_folded_with_their_length_first() {
         Field::from_ark(&permute(&elements))
     };
     let count = Field::from_u64(23);
-    assert_eq!(poseidon_many(&list), fold(fold(fold(count, &list[..11]), &list[11..22]), &list[22..]));
+    assert_eq!(
+        poseidon_many(&list),
+        fold(fold(fold(count, &list[..11]), &list[11..22]), &list[22..])
+    );
     assert_eq!(poseidon_many(&[]), poseidon(&[Field::ZERO]));
     assert_eq!(poseidon_many(&list[..1]), poseidon(&[Field::from_u64(1), list[0]]));
-    let all: std::collections::BTreeSet<Field> = (0..=23).map(|n| poseidon_many(&list[..n])).collect();
+    let all: std::collections::BTreeSet<Field> =
+        (0..=23).map(|n| poseidon_many(&list[..n])).collect();
     assert_eq!(all.len(), 24);
 }
 

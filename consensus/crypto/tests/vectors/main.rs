@@ -1,6 +1,13 @@
-//! Hashes, keys and signatures compared with `vectors/`. `consensus/vectors/vectors_types.py --check` recomputes the files from the written rules;
-//! `poseidon.json` and `babyjub.json` come from circomlibjs. A file that no test reads is a failure.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
+//! Hashes, keys and signatures compared with `vectors/`.
+//! `consensus/vectors/vectors_types.py --check` recomputes the files from the written rules;
+//! `poseidon.json` and `babyjub.json` come from circomlibjs. A file that no test reads is a
+//! failure.
+#![allow(
+    clippy::unwrap_used,
+    clippy::indexing_slicing,
+    clippy::arithmetic_side_effects,
+    reason = "tests"
+)]
 
 mod values;
 
@@ -11,7 +18,8 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use values::{data, rows, text};
 
-const READ: [&str; 6] = ["addresses.json", "babyjub.json", "domains.json", "ed25519.json", "jub.json", "poseidon.json"];
+const READ: [&str; 6] =
+    ["addresses.json", "babyjub.json", "domains.json", "ed25519.json", "jub.json", "poseidon.json"];
 
 fn folder() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("vectors")
@@ -31,13 +39,20 @@ fn field(value: &Value, name: &str) -> Field {
 }
 
 fn fields(value: &Value, name: &str) -> Vec<Field> {
-    value[name].as_array().unwrap().iter().map(|v| Field::from_decimal(v.as_str().unwrap()).unwrap()).collect()
+    value[name]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|v| Field::from_decimal(v.as_str().unwrap()).unwrap())
+        .collect()
 }
 
 #[test]
 fn every_file_is_read() {
-    let files: BTreeSet<String> =
-        std::fs::read_dir(folder()).unwrap().map(|f| f.unwrap().file_name().into_string().unwrap()).collect();
+    let files: BTreeSet<String> = std::fs::read_dir(folder())
+        .unwrap()
+        .map(|f| f.unwrap().file_name().into_string().unwrap())
+        .collect();
     assert_eq!(files, READ.iter().map(|name| (*name).to_string()).collect());
 }
 
@@ -83,14 +98,18 @@ fn ed25519() {
         assert_eq!(<PublicKey as Canonical>::from_bytes(&bytes, 32), Err(DecodeError::WeakKey));
     }
     for row in rows(&file, "keys") {
-        assert_eq!(SecretKey::from_seed(array(row, "seed")).public().as_bytes(), &array(row, "public"));
+        assert_eq!(
+            SecretKey::from_seed(array(row, "seed")).public().as_bytes(),
+            &array(row, "public")
+        );
     }
     let item = |row: &Value| {
         let key = PublicKey::from_bytes(array(row, "public")).unwrap();
         (key, Digest(array(row, "digest")), Signature(array(row, "signature")))
     };
     let items: Vec<_> = rows(&file, "signatures").iter().map(item).collect();
-    let valid: Vec<bool> = rows(&file, "signatures").iter().map(|row| row["valid"].as_bool().unwrap()).collect();
+    let valid: Vec<bool> =
+        rows(&file, "signatures").iter().map(|row| row["valid"].as_bool().unwrap()).collect();
     let other = SecretKey::from_seed([1; 32]);
     let good = (other.public(), Digest([2; 32]), other.sign(&[2; 32]));
     for ((row, item), valid) in rows(&file, "signatures").iter().zip(&items).zip(&valid) {
@@ -101,7 +120,8 @@ fn ed25519() {
         assert_eq!(verify_batch(&[*item, *item, *item]), *valid, "{}", text(row, "what"));
     }
     assert_eq!(verify_each(&items), valid);
-    let all_valid: Vec<_> = items.iter().zip(&valid).filter(|(_, valid)| **valid).map(|(item, _)| *item).collect();
+    let all_valid: Vec<_> =
+        items.iter().zip(&valid).filter(|(_, valid)| **valid).map(|(item, _)| *item).collect();
     assert!(all_valid.len() > 30 && verify_batch(&all_valid));
 }
 
@@ -127,8 +147,18 @@ fn babyjubjub_equals_circomlib() {
     for row in rows(&file, "points") {
         let key = JubPublicKey::from_bytes(array(row, "packed")).unwrap();
         let neutral = text(row, "x") == "0" && text(row, "y") == "1";
-        assert_eq!(key.is_valid(), row["in_subgroup"].as_bool().unwrap() && !neutral, "{}", text(row, "what"));
-        assert_eq!(key.coordinates(), Some((field(row, "x"), field(row, "y"))), "{}", text(row, "what"));
+        assert_eq!(
+            key.is_valid(),
+            row["in_subgroup"].as_bool().unwrap() && !neutral,
+            "{}",
+            text(row, "what")
+        );
+        assert_eq!(
+            key.coordinates(),
+            Some((field(row, "x"), field(row, "y"))),
+            "{}",
+            text(row, "what")
+        );
     }
     for row in rows(&file, "signatures") {
         let key = JubPublicKey::from_bytes(array(row, "public")).unwrap();

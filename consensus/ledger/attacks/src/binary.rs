@@ -79,7 +79,8 @@ impl Sections {
 /// If the text is not WebAssembly.
 #[must_use]
 pub fn instructions(text: &str) -> Vec<u8> {
-    let module = wat::parse_str(format!("(module (func {text}))")).expect("the text is a function's body");
+    let module =
+        wat::parse_str(format!("(module (func {text}))")).expect("the text is a function's body");
     let mut code = Vec::new();
     Sections::of(&module).change_bodies(|_, body| {
         code = body[1..body.len() - 1].to_vec();

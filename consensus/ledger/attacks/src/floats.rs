@@ -1,4 +1,5 @@
-//! Runs every floating-point instruction on the values where processors could differ, and hashes the bits of all results.
+//! Runs every floating-point instruction on the values where processors could differ, and hashes
+//! the bits of all results.
 //!
 //! A test of the ledger checks [`DIGEST`] on this machine, and `scripts/test floats` on aarch64.
 #![allow(clippy::arithmetic_side_effects, reason = "small numbers of our own")]
@@ -33,11 +34,13 @@ const NUMBERS: [f64; 17] = [
     7e-46,
 ];
 
-/// Hashes all results. `run` calls method 1 of a module, and returns its answer: the first 8 bytes of its memory.
+/// Hashes all results. `run` calls method 1 of a module, and returns its answer: the first 8 bytes
+/// of its memory.
 pub fn digest(run: impl Fn(&[u8]) -> [u8; 8]) -> u64 {
     let mut digest = 0u64;
     let mut add = |from: &str, to: &str, code: String| {
-        digest = digest.wrapping_mul(31).wrapping_add(u64::from_le_bytes(run(&module(from, to, &code))));
+        digest =
+            digest.wrapping_mul(31).wrapping_add(u64::from_le_bytes(run(&module(from, to, &code))));
     };
     for float in ["f32", "f64"] {
         UNARY.iter().for_each(|name| add(float, float, format!("A {float}.{name}")));
@@ -48,12 +51,21 @@ pub fn digest(run: impl Fn(&[u8]) -> [u8; 8]) -> u64 {
                 add(float, "i32", format!("A B {float}.{name} {then}"));
             }
         }
-        for (integer, sign, bits) in [("i32", "s", 31), ("i32", "u", 32), ("i64", "s", 63), ("i64", "u", 64)] {
+        for (integer, sign, bits) in
+            [("i32", "s", 31), ("i32", "u", 32), ("i64", "s", 63), ("i64", "u", 64)]
+        {
             add(integer, float, format!("A {float}.convert_{integer}_{sign}"));
             add(float, integer, format!("A {integer}.trunc_sat_{float}_{sign}"));
             let low = if sign == "s" { bits } else { 0 };
-            let fits = format!("A {float}.const -0x1p{low} {float}.gt A {float}.const 0x1p{bits} {float}.lt i32.and");
-            add(float, integer, format!("A {float}.const 0 {fits} select {integer}.trunc_{float}_{sign}"));
+            let fits = format!(
+                "A {float}.const -0x1p{low} {float}.gt A {float}.const 0x1p{bits} {float}.lt \
+                 i32.and"
+            );
+            add(
+                float,
+                integer,
+                format!("A {float}.const 0 {fits} select {integer}.trunc_{float}_{sign}"),
+            );
         }
     }
     add("f32", "f64", "A f64.promote_f32".into());
@@ -74,7 +86,8 @@ fn operands(of: &str) -> Vec<u64> {
     edges.into_iter().chain(nans).chain(numbers).flat_map(|bits| [bits, bits | sign]).collect()
 }
 
-/// Runs `code` for all operands `A` and `B`: from memory, and as constants, for which the engine has other instructions.
+/// Runs `code` for all operands `A` and `B`: from memory, and as constants, for which the engine
+/// has other instructions.
 fn module(from: &str, to: &str, code: &str) -> Vec<u8> {
     let bits = match to {
         "f32" => "i32.reinterpret_f32 i64.extend_i32_u",
@@ -82,25 +95,38 @@ fn module(from: &str, to: &str, code: &str) -> Vec<u8> {
         "i32" => "i64.extend_i32_u",
         _ => "",
     };
-    let with = |a: &str, b: &str| format!("{} {bits} call $mix ", code.replace('A', a).replace('B', b));
+    let with =
+        |a: &str, b: &str| format!("{} {bits} call $mix ", code.replace('A', a).replace('B', b));
     let [a, b] = ["$i", "1"].map(|index| format!("({from}.load offset=8 (local.get {index}))"));
     let constant = |bits: &u64| {
         let value = match from.strip_prefix('f') {
             Some(width) => format!("i{width}.const {bits} {from}.reinterpret_i{width}"),
             None => format!("{from}.const {bits}"),
         };
-        let mixed = if code.contains('B') { with(&a, &value) + &with(&value, &a) } else { String::new() };
+        let mixed =
+            if code.contains('B') { with(&a, &value) + &with(&value, &a) } else { String::new() };
         with(&value, &value) + &mixed
     };
     let operands = operands(from);
     let each = |index: &str, body: &str| {
-        let (next, end) =
-            (format!("(local.tee {index} (i32.add (local.get {index}) (i32.const 8)))"), 8 * operands.len());
-        format!("(local.set {index} (i32.const 0)) (loop {body} (br_if 0 (i32.ne {next} (i32.const {end}))))")
+        let (next, end) = (
+            format!("(local.tee {index} (i32.add (local.get {index}) (i32.const 8)))"),
+            8 * operands.len(),
+        );
+        format!(
+            "(local.set {index} (i32.const 0)) (loop {body} (br_if 0 (i32.ne {next} (i32.const \
+             {end}))))"
+        )
     };
-    let work = each("$i", &(each("1", &with(&a, &b)) + &operands.iter().map(constant).collect::<String>()));
+    let work = each(
+        "$i",
+        &(each("1", &with(&a, &b)) + &operands.iter().map(constant).collect::<String>()),
+    );
     let mix = "(func $mix (param i64) (i64.store (i32.const 0) (i64.rotl
-        (i64.mul (i64.add (i64.load (i32.const 0)) (local.get 0)) (i64.const 0x9e3779b97f4a7c15)) (i64.const 29))))";
-    let more = data(8, &operands.iter().flat_map(|bits| bits.to_le_bytes()).collect::<Vec<_>>()) + mix;
-    Source { more, ..Source::new(&[(1, &(work + "(call $answer (i32.const 0) (i32.const 8))"))]) }.module()
+        (i64.mul (i64.add (i64.load (i32.const 0)) (local.get 0)) (i64.const 0x9e3779b97f4a7c15)) \
+               (i64.const 29))))";
+    let more =
+        data(8, &operands.iter().flat_map(|bits| bits.to_le_bytes()).collect::<Vec<_>>()) + mix;
+    Source { more, ..Source::new(&[(1, &(work + "(call $answer (i32.const 0) (i32.const 8))"))]) }
+        .module()
 }

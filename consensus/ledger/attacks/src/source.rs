@@ -47,7 +47,8 @@ const IMPORTS: &[(&str, &str)] = &[
 /// The id of `init`.
 pub(crate) const INIT: u32 = 0xFFFF_FF00;
 
-/// The source of a module. Method bodies have the locals `$i` (i32) and `$x` (i64), and call host functions by name: `(call $fuel)`.
+/// The source of a module. Method bodies have the locals `$i` (i32) and `$x` (i64), and call host
+/// functions by name: `(call $fuel)`.
 #[derive(Clone, Debug)]
 pub struct Source {
     /// The body of each method, by id.
@@ -69,7 +70,14 @@ impl Source {
     #[must_use]
     pub fn new(methods: &[(u32, &str)]) -> Source {
         let methods = methods.iter().map(|(id, body)| (*id, (*body).to_owned())).collect();
-        Source { methods, pages: 1, more: String::new(), name: "Attack".into(), fields: Vec::new(), receiver: None }
+        Source {
+            methods,
+            pages: 1,
+            more: String::new(),
+            name: "Attack".into(),
+            fields: Vec::new(),
+            receiver: None,
+        }
     }
 
     /// The module, with its description.
@@ -79,20 +87,31 @@ impl Source {
     #[must_use]
     pub fn module(&self) -> Vec<u8> {
         let Source { methods, pages, more, name, fields, receiver } = self;
-        let branch = |(id, body): &(u32, String)| format!("(if (i32.eq (local.get 0) (i32.const {id})) (then {body}))");
+        let branch = |(id, body): &(u32, String)| {
+            format!("(if (i32.eq (local.get 0) (i32.const {id})) (then {body}))")
+        };
         let bodies: String = methods.iter().map(branch).collect();
-        let is_called = |function: &str| [&bodies, more].iter().any(|text| text.contains(&format!("call ${function}")));
-        let import = |(function, ty): &(&str, &str)| format!(r#"(import "smt" "{function}" (func ${function} {ty}))"#);
-        let imports: String = IMPORTS.iter().filter(|(function, _)| is_called(function)).map(import).collect();
+        let is_called = |function: &str| {
+            [&bodies, more].iter().any(|text| text.contains(&format!("call ${function}")))
+        };
+        let import = |(function, ty): &(&str, &str)| {
+            format!(r#"(import "smt" "{function}" (func ${function} {ty}))"#)
+        };
+        let imports: String =
+            IMPORTS.iter().filter(|(function, _)| is_called(function)).map(import).collect();
         let kind = |id: u32| match id {
             INIT => "init",
             _ if Some(id) == *receiver => "receiver",
             _ => "mutator",
         };
-        let offered: Vec<Value> =
-            methods.iter().map(|(id, _)| json!([id, format!("m{id}"), kind(*id), "", [], "unit"])).collect();
-        let state: Vec<Value> = fields.iter().map(|field| json!([field, "table", null, "u8"])).collect();
-        let description = json!({"abi": 1, "name": name, "text": "", "state": state, "methods": offered});
+        let offered: Vec<Value> = methods
+            .iter()
+            .map(|(id, _)| json!([id, format!("m{id}"), kind(*id), "", [], "unit"]))
+            .collect();
+        let state: Vec<Value> =
+            fields.iter().map(|field| json!([field, "table", null, "u8"])).collect();
+        let description =
+            json!({"abi": 1, "name": name, "text": "", "state": state, "methods": offered});
         let description = escaped(description.to_string().as_bytes());
         let text = format!(
             r#"(module {imports} (memory (export "memory") {pages}) {more} (@custom "smt.object" {description})

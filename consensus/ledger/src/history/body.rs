@@ -18,7 +18,8 @@ pub struct Body {
     pub payments: Vec<SignedPayment>,
     /// The slots that the cut has passed without a payment, ascending.
     pub voids: Vec<Slot>,
-    /// The recorded credits in [`history_order`]: those from other shards, those of this shard's objects, and the fees.
+    /// The recorded credits in [`history_order`]: those from other shards, those of this shard's
+    /// objects, and the fees.
     pub credits: Vec<Credit>,
     /// The new entries of the log, ascending by position.
     pub entries: Vec<RanEntry>,
@@ -37,7 +38,9 @@ pub struct RanEntry {
 
 impl RanEntry {
     fn stored(entry: log::Entry, reader: &dyn Reader) -> RanEntry {
-        let ran = |(id, ordinal, outcome)| RanOperation::new(id, ordinal, &outcome, &stored::notes(reader, &id).events);
+        let ran = |(id, ordinal, outcome)| {
+            RanOperation::new(id, ordinal, &outcome, &stored::notes(reader, &id).events)
+        };
         let outcomes = stored::outcomes(reader, &entry).into_iter().map(ran).collect();
         RanEntry { header: entry.signed.header, items: entry.items.into_inner(), outcomes }
     }
@@ -51,15 +54,19 @@ impl RanEntry {
 }
 
 impl Body {
-    /// Reads the body of a cut that this store has executed. Returns `None` if the cut has been deleted.
+    /// Reads the body of a cut that this store has executed. Returns `None` if the cut has been
+    /// deleted.
     ///
     /// Cost: it reads all batches and entries of the cut.
     #[must_use]
     pub fn stored(epoch: Epoch, reader: &dyn Reader) -> Option<Body> {
         let (payments, mut credits) = index::contents(reader, epoch).unwrap_or_default();
         credits.sort_by(history_order);
-        let entries = stored::entries_of(reader, epoch).map(|entry| RanEntry::stored(entry, reader)).collect();
-        // Pruning hides the decision before it deletes any row of the epoch. So if the decision is still there, the lists are complete.
+        let entries = stored::entries_of(reader, epoch)
+            .map(|entry| RanEntry::stored(entry, reader))
+            .collect();
+        // Pruning hides the decision before it deletes any row of the epoch. So if the decision is
+        // still there, the lists are complete.
         let voids = stored::decision(reader, epoch)?.value.voids.into_inner();
         Some(Body { payments, voids, credits, entries })
     }
@@ -69,22 +76,37 @@ impl Body {
         self.entries.iter().flat_map(|entry| &entry.outcomes)
     }
 
-    /// The signed payment, the credit or the operation with this id. Cost: one hash for each signed payment.
+    /// The signed payment, the credit or the operation with this id. Cost: one hash for each signed
+    /// payment.
     #[must_use]
     pub fn record(&self, id: &Digest) -> Option<Record> {
-        let credit = self.credits.iter().find(|credit| credit.payment.0 == *id).cloned().map(Record::Credit);
-        let operation = || self.outcomes().find(|ran| ran.id.0 == *id).cloned().map(Record::Operation);
-        let payment = || self.payments.iter().find(|signed| signed.payment.id().0 == *id).cloned().map(Record::Payment);
+        let credit =
+            self.credits.iter().find(|credit| credit.payment.0 == *id).cloned().map(Record::Credit);
+        let operation =
+            || self.outcomes().find(|ran| ran.id.0 == *id).cloned().map(Record::Operation);
+        let payment = || {
+            self.payments
+                .iter()
+                .find(|signed| signed.payment.id().0 == *id)
+                .cloned()
+                .map(Record::Payment)
+        };
         credit.or_else(operation).or_else(payment)
     }
 
-    /// Builds the transaction trie, if this is the body of `epoch`. Returns `None` if a slot occurs twice.
+    /// Builds the transaction trie, if this is the body of `epoch`. Returns `None` if a slot occurs
+    /// twice.
     #[must_use]
     pub fn transactions(&self, epoch: Epoch) -> Option<Transactions> {
-        let kept =
-            |signed: &SignedPayment| Entry { slot: signed.payment.slot(), fate: Fate::Payment(signed.payment.id()) };
+        let kept = |signed: &SignedPayment| Entry {
+            slot: signed.payment.slot(),
+            fate: Fate::Payment(signed.payment.id()),
+        };
         let passed = self.voids.iter().map(|slot| Entry { slot: *slot, fate: Fate::Void });
-        let mut transactions = Transactions::new(epoch, &Vec::from_iter(self.payments.iter().map(kept).chain(passed)))?;
+        let mut transactions = Transactions::new(
+            epoch,
+            &Vec::from_iter(self.payments.iter().map(kept).chain(passed)),
+        )?;
         let credits = self.credits.iter().cloned().map(Record::Credit);
         let records = self.outcomes().cloned().map(Record::Operation).chain(credits);
         transactions.add_records(records.map(|record| record.key()))?;

@@ -1,6 +1,8 @@
-//! What a call has spent its fuel on, for the shard's budget and the text of `out_of_fuel`. All replicas must agree on both.
+//! What a call has spent its fuel on, for the shard's budget and the text of `out_of_fuel`. All
+//! replicas must agree on both.
 
-/// A memory up to this size stays in the processor's cache. In a larger one, a chain of loads can take 25 ns a fuel.
+/// A memory up to this size stays in the processor's cache. In a larger one, a chain of loads can
+/// take 25 ns a fuel.
 const CACHED_BYTES: usize = 512 << 10;
 
 /// How many more times the instructions of a call with a larger memory count in the shard's budget.
@@ -40,7 +42,8 @@ const WORDS: [[&str; 3]; 6] = [
     ["other host call", "other host calls", "Move calls such as `now()` and `log!` out of loops"],
 ];
 
-const COMPUTE_LESS: &str = "Look for an endless loop, decode less, or split the work over several calls";
+const COMPUTE_LESS: &str =
+    "Look for an endless loop, decode less, or split the work over several calls";
 
 /// How often a call has had an expense, and the fuel of that.
 #[derive(Clone, Copy, Debug, Default)]
@@ -62,7 +65,8 @@ pub(super) struct Bill {
 
 impl Line {
     fn add(&mut self, count: u64, fuel: u64) {
-        *self = Line { count: self.count.saturating_add(count), fuel: self.fuel.saturating_add(fuel) };
+        *self =
+            Line { count: self.count.saturating_add(count), fuel: self.fuel.saturating_add(fuel) };
     }
 }
 
@@ -80,7 +84,10 @@ impl Bill {
 
     /// Adds the bill of a nested call.
     pub(super) fn include(&mut self, inner: &Bill) {
-        self.lines.iter_mut().zip(inner.lines).for_each(|(line, more)| line.add(more.count, more.fuel));
+        self.lines
+            .iter_mut()
+            .zip(inner.lines)
+            .for_each(|(line, more)| line.add(more.count, more.fuel));
         self.unpaid = inner.unpaid;
         self.note_memory(inner.memory_bytes);
     }
@@ -104,29 +111,46 @@ impl Bill {
         let used = given.saturating_sub(self.unpaid.map_or(0, |(.., left)| left));
         let mut parts = vec![(self.instructions(used), "instructions".to_owned(), COMPUTE_LESS)];
         for (Line { count, fuel }, [one, many, advice]) in self.lines.into_iter().zip(WORDS) {
-            parts.push((fuel, format!("{} {}", grouped(count), if count == 1 { one } else { many }), advice));
+            parts.push((
+                fuel,
+                format!("{} {}", grouped(count), if count == 1 { one } else { many }),
+                advice,
+            ));
         }
         parts.retain(|(fuel, ..)| *fuel > 0);
         parts.sort_by_key(|(fuel, ..)| std::cmp::Reverse(*fuel));
         let advice = match parts.first() {
             Some((.., advice)) if given >= allowed => (*advice).to_owned(),
             _ => format!(
-                "An operation may bring up to {}. A message has as much as the gas that came with it",
+                "An operation may bring up to {}. A message has as much as the gas that came with \
+                 it",
                 grouped(allowed)
             ),
         };
-        let parts: Vec<String> = parts.iter().map(|(fuel, what, _)| format!("{} for {what}", grouped(*fuel))).collect();
+        let parts: Vec<String> =
+            parts.iter().map(|(fuel, what, _)| format!("{} for {what}", grouped(*fuel))).collect();
         let parts = if parts.is_empty() { "none".to_owned() } else { parts.join("; ") };
         let step = self.unpaid.and_then(|(expense, price, left)| {
             let [one, ..] = WORDS.get(expense as usize)?;
-            Some(format!("The last {one} needed {} more, with {} left", grouped(price), grouped(left)))
+            Some(format!(
+                "The last {one} needed {} more, with {} left",
+                grouped(price),
+                grouped(left)
+            ))
         });
         let step = step.as_deref().unwrap_or("Nothing was left for the next instructions");
-        format!("the call needs more than its {} fuel. It has used {parts}. {step}. {advice}", grouped(given))
+        format!(
+            "the call needs more than its {} fuel. It has used {parts}. {step}. {advice}",
+            grouped(given)
+        )
     }
 }
 
 /// A number with commas between its thousands.
 fn grouped(number: u64) -> String {
-    if number < 1_000 { number.to_string() } else { format!("{},{:03}", grouped(number / 1_000), number % 1_000) }
+    if number < 1_000 {
+        number.to_string()
+    } else {
+        format!("{},{:03}", grouped(number / 1_000), number % 1_000)
+    }
 }

@@ -48,8 +48,13 @@ impl LiveObjects {
         rows.filter_map(|(key, value)| Some((Address(*key.last_chunk()?), decode(value)?)))
     }
 
-    /// Reads from an object's description, which is long, without copying it. `None` if there is no such object.
-    pub fn with_description<T>(&self, object: &Address, read: impl FnOnce(&Description) -> T) -> Option<T> {
+    /// Reads from an object's description, which is long, without copying it. `None` if there is no
+    /// such object.
+    pub fn with_description<T>(
+        &self,
+        object: &Address,
+        read: impl FnOnce(&Description) -> T,
+    ) -> Option<T> {
         match self.instance(object).filter(|instance| !instance.is_removed()) {
             Some(instance) => Some(read(&self.module(&instance.program)?.description)),
             None => Some(read(&serde_json::from_str(&self.description(object)?).ok()?)),
@@ -59,7 +64,10 @@ impl LiveObjects {
     /// Entries of an object's own state behind a key, up to about `bytes`.
     #[must_use]
     pub fn entries(&self, object: &Address, after: &[u8], bytes: usize) -> Vec<StateEntry> {
-        self.select(object, Selection { prefix: &[], after, is_descending: false, count: usize::MAX, bytes })
+        self.select(
+            object,
+            Selection { prefix: &[], after, is_descending: false, count: usize::MAX, bytes },
+        )
     }
 
     /// A page of an object's own state.
@@ -97,13 +105,13 @@ impl LiveObjects {
 
     /// An object's scheduled calls, soonest first.
     pub fn scheduled_calls(&self, object: &Address) -> impl Iterator<Item = ScheduledCall> {
-        queue::scheduled(&self.states, object).filter_map(|Queued { head: Head { time_us, call, .. }, source }| {
-            match source {
+        queue::scheduled(&self.states, object).filter_map(
+            |Queued { head: Head { time_us, call, .. }, source }| match source {
                 Source::Schedule { method, arguments, every_us, failures } => {
                     Some(ScheduledCall { call, method, arguments, time_us, every_us, failures })
                 }
                 Source::Message(_) | Source::Reply(_) => None,
-            }
-        })
+            },
+        )
     }
 }

@@ -1,4 +1,5 @@
-//! The rates of the shard's buckets. Once its operators have changed them, they are in a row under the address of zeros, with the key `r`.
+//! The rates of the shard's buckets. Once its operators have changed them, they are in a row under
+//! the address of zeros, with the key `r`.
 
 use super::state::{Bytes, States, decode, ledger_key};
 use smt_types::{Budgets, Limits};

@@ -9,11 +9,17 @@ use smt_types::operation::{Failure, Outcome};
 /// The first byte of an array, without its length of up to 23.
 const ARRAY: usize = 0x80;
 
-/// Reads a CBOR array of `count` items, none of which is an array or map. Anything else is refused before it is decoded, because thousands
-/// of tiny items would take longer than their bytes pay for.
-pub(super) fn read<T: DeserializeOwned>(mut arguments: &[u8], count: usize, usage: &str) -> Result<T, Failure> {
+/// Reads a CBOR array of `count` items, none of which is an array or map. Anything else is refused
+/// before it is decoded, because thousands of tiny items would take longer than their bytes pay
+/// for.
+pub(super) fn read<T: DeserializeOwned>(
+    mut arguments: &[u8],
+    count: usize,
+    usage: &str,
+) -> Result<T, Failure> {
     let has_count = arguments.first().is_some_and(|head| usize::from(*head) == ARRAY | count);
-    let items = has_count.then(|| ciborium::de::from_reader_with_recursion_limit(&mut arguments, 1).ok());
+    let items =
+        has_count.then(|| ciborium::de::from_reader_with_recursion_limit(&mut arguments, 1).ok());
     let items: Option<Vec<Value>> = items.flatten().filter(|_| arguments.is_empty());
     let read = items.and_then(|items| Value::Array(items).deserialized().ok());
     read.ok_or_else(|| invalid_arguments(format!("{usage}, as a CBOR array")))

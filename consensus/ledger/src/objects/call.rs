@@ -7,7 +7,8 @@ use super::failure::{out_of_fuel, read_only, refuse};
 use super::journal::VOLATILE;
 use super::queue::Request;
 use super::state::{
-    Bytes, Changes, FIRST_KEY_BYTE, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, States, before_own, behind_all, nearest,
+    Bytes, Changes, FIRST_KEY_BYTE, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, States, before_own,
+    behind_all, nearest,
 };
 use smt_consensus::planted::{Bug, planted};
 use smt_types::operation::{Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, Notes, Outcome};
@@ -20,13 +21,15 @@ use std::ops::Bound;
 pub(super) const MAX_LOG_BYTES: usize = 4 << 10;
 pub(super) const MAX_EVENT_BYTES: usize = 64 << 10;
 
-/// Fuel of a call, of reading an entry, and of changing one. Each byte that is moved costs [`BYTE_FUEL`] besides.
+/// Fuel of a call, of reading an entry, and of changing one. Each byte that is moved costs
+/// [`BYTE_FUEL`] besides.
 pub(super) const CALL_FUEL: u64 = 10_000;
 pub(super) const READ_FUEL: u64 = 2_000;
 pub(super) const WRITE_FUEL: u64 = 5_000;
 pub(crate) const BYTE_FUEL: u64 = 2;
 
-/// Fuel of a byte that replicas store. It keeps what one call takes from a public shard's bucket of bytes below half a second's worth.
+/// Fuel of a byte that replicas store. It keeps what one call takes from a public shard's bucket of
+/// bytes below half a second's worth.
 pub(super) const STORED_BYTE_FUEL: u64 = 10;
 
 /// Fuel of passing over an entry that the call has removed.
@@ -45,11 +48,12 @@ pub struct Context {
     pub object: Address,
     /// Who has created it. Zeros for built-in objects.
     pub owner: Address,
-    /// Who has signed the operation, paid, sent the message, or called from another object. In a scheduled call, the object. In a query, who
-    /// has logged in, or zeros.
+    /// Who has signed the operation, paid, sent the message, or called from another object. In a
+    /// scheduled call, the object. In a query, who has logged in, or zeros.
     pub caller: Address,
-    /// On whose behalf the call runs: the caller, or for a scheduled call or a reply whoever has caused it. What the call schedules counts
-    /// against the rate of this address. No program sees it.
+    /// On whose behalf the call runs: the caller, or for a scheduled call or a reply whoever has
+    /// caused it. What the call schedules counts against the rate of this address. No program sees
+    /// it.
     pub behalf: Address,
     /// The operation's number in the log of the shard. In a query, that of the newest one.
     pub ordinal: u64,
@@ -57,7 +61,8 @@ pub struct Context {
     pub time_us: u64,
     /// When the operation expires, microseconds since 1970. 0 if no operation has made the call.
     pub expires_us: u64,
-    /// 32 bytes that differ for each call. The sequencer can choose among many: no lottery may rest on them. Zeros in a query.
+    /// 32 bytes that differ for each call. The sequencer can choose among many: no lottery may rest
+    /// on them. Zeros in a query.
     pub seed: Digest,
     /// The money that has come with the message or reply. The object's balance includes it.
     pub amount: Amount,
@@ -70,7 +75,8 @@ pub struct Context {
 }
 
 impl Context {
-    /// The latest time at which the call could have run, microseconds since 1970. It is the same in a gateway's trial and in the log.
+    /// The latest time at which the call could have run, microseconds since 1970. It is the same in
+    /// a gateway's trial and in the log.
     pub(super) fn deadline_us(&self) -> u64 {
         self.expires_us.saturating_sub(1).max(self.time_us)
     }
@@ -79,7 +85,8 @@ impl Context {
 /// Ranges of keys, first and last, that a call has read.
 pub(crate) type Reads = Vec<(Vec<u8>, Vec<u8>)>;
 
-/// What a call needs from the shard in which it runs. Calls nest: the shard runs a program, which calls another object of the shard.
+/// What a call needs from the shard in which it runs. Calls nest: the shard runs a program, which
+/// calls another object of the shard.
 pub(super) trait Shard: Debug + Send + Sync {
     /// Whether a program lets others call this method.
     fn offers(&self, program: &Digest, method: u32) -> bool;
@@ -116,7 +123,8 @@ pub struct Call {
     pub(super) bill: Bill,
     /// The object ends with this call, if that succeeds.
     pub(super) is_last: bool,
-    /// The payee of its latest payment or message, and the number of the pending row if that has one.
+    /// The payee of its latest payment or message, and the number of the pending row if that has
+    /// one.
     pub(super) latest: Option<(Address, Option<Seq>)>,
     /// Money that goes to the caller with the answer. Only the registry gives any.
     pub(super) refund: Amount,
@@ -129,9 +137,11 @@ pub(crate) struct Called {
     /// None if it has failed.
     pub(crate) changes: Changes,
     pub(crate) reads: Reads,
-    /// Whether the program has asked who calls. The objects that it calls in turn do not count: they see only its address.
+    /// Whether the program has asked who calls. The objects that it calls in turn do not count:
+    /// they see only its address.
     pub(super) has_read_caller: bool,
-    /// Fuel it has used: at least [`CALL_FUEL`], however early it has failed and however little it has brought.
+    /// Fuel it has used: at least [`CALL_FUEL`], however early it has failed and however little it
+    /// has brought.
     pub(crate) fuel: u64,
     pub(super) bill: Bill,
     pub(crate) notes: Notes,
@@ -144,7 +154,13 @@ impl Called {
     /// The same call as one that has failed after all. Its fuel is used, and only its log remains.
     pub(super) fn fail(self, failure: Failure) -> Called {
         let notes = Notes { log: self.notes.log, ..Notes::default() };
-        Called { reads: self.reads, fuel: self.fuel, bill: self.bill, notes, ..Called::failed(failure) }
+        Called {
+            reads: self.reads,
+            fuel: self.fuel,
+            bill: self.bill,
+            notes,
+            ..Called::failed(failure)
+        }
     }
 
     /// The fuel that it takes from the shard's budget.
@@ -170,28 +186,58 @@ impl Called {
 }
 
 fn bad_key() -> Failure {
-    refuse("bad_key", format!("a key has 1 to {MAX_KEY_BYTES} bytes and does not begin with U+0000 or U+0001"))
+    refuse(
+        "bad_key",
+        format!("a key has 1 to {MAX_KEY_BYTES} bytes and does not begin with U+0000 or U+0001"),
+    )
 }
 
 impl Call {
     /// A call by an operation.
     pub(crate) fn new(context: Context, states: &States, fuel: u64) -> Call {
-        Call { context, base: context.object.0.to_vec(), states: states.clone(), fuel, ..Call::default() }
+        Call {
+            context,
+            base: context.object.0.to_vec(),
+            states: states.clone(),
+            fuel,
+            ..Call::default()
+        }
     }
 
-    /// Ends a call that began with `fuel`. If it has failed, its changes, events and payments are dropped.
+    /// Ends a call that began with `fuel`. If it has failed, its changes, events and payments are
+    /// dropped.
     pub(super) fn finish(self, fuel: u64, answer: Outcome) -> Called {
         let outcome = answer.and_then(|answer| match answer.len() {
             0..=MAX_ANSWER_BYTES => Ok(answer),
             bytes => Err(refuse("answer_too_long", format!("the answer has {bytes} bytes"))),
         });
-        let Call { mut changes, reads, has_read_caller, fuel: left, bill, mut notes, states, requests, refund, .. } =
-            self;
+        let Call {
+            mut changes,
+            reads,
+            has_read_caller,
+            fuel: left,
+            bill,
+            mut notes,
+            states,
+            requests,
+            refund,
+            ..
+        } = self;
         let fuel = fuel.saturating_sub(left).max(CALL_FUEL);
         match outcome {
             Ok(answer) => {
                 changes.retain(|key, value| states.get(key) != value.as_deref());
-                Called { outcome: Ok(answer), changes, reads, has_read_caller, fuel, bill, notes, requests, refund }
+                Called {
+                    outcome: Ok(answer),
+                    changes,
+                    reads,
+                    has_read_caller,
+                    fuel,
+                    bill,
+                    notes,
+                    requests,
+                    refund,
+                }
             }
             Err(mut failure) => {
                 truncate(&mut failure.kind, MAX_FAILURE_BYTES / 4);
@@ -220,12 +266,22 @@ impl Call {
     }
 
     /// Begins a step: takes `price`, and the price of `bytes` that are moved.
-    pub(super) fn spend(&mut self, expense: Expense, price: u64, bytes: usize) -> Result<(), Failure> {
+    pub(super) fn spend(
+        &mut self,
+        expense: Expense,
+        price: u64,
+        bytes: usize,
+    ) -> Result<(), Failure> {
         self.charge(Some(expense), price, bytes, BYTE_FUEL)
     }
 
     /// The same for `bytes` that are stored.
-    pub(super) fn store(&mut self, expense: Expense, price: u64, bytes: usize) -> Result<(), Failure> {
+    pub(super) fn store(
+        &mut self,
+        expense: Expense,
+        price: u64,
+        bytes: usize,
+    ) -> Result<(), Failure> {
         self.charge(Some(expense), price, bytes, STORED_BYTE_FUEL)
     }
 
@@ -234,8 +290,17 @@ impl Call {
         self.charge(None, price, bytes, BYTE_FUEL)
     }
 
-    fn charge(&mut self, new: Option<Expense>, price: u64, bytes: usize, byte_fuel: u64) -> Result<(), Failure> {
-        let fuel = u64::try_from(bytes).unwrap_or(u64::MAX).saturating_mul(byte_fuel).saturating_add(price);
+    fn charge(
+        &mut self,
+        new: Option<Expense>,
+        price: u64,
+        bytes: usize,
+        byte_fuel: u64,
+    ) -> Result<(), Failure> {
+        let fuel = u64::try_from(bytes)
+            .unwrap_or(u64::MAX)
+            .saturating_mul(byte_fuel)
+            .saturating_add(price);
         let left = self.bill.charge(new, fuel, self.fuel);
         self.fuel = left.unwrap_or_default();
         left.map(|_| ()).ok_or_else(out_of_fuel)
@@ -245,18 +310,27 @@ impl Call {
     pub(super) fn caller(&mut self) -> Result<Address, Failure> {
         self.has_read_caller = true;
         if self.is_query && self.context.caller == Address::default() {
-            return Err(refuse(LOGIN_REQUIRED, "this method asks who calls it: log in with a key first"));
+            return Err(refuse(
+                LOGIN_REQUIRED,
+                "this method asks who calls it: log in with a key first",
+            ));
         }
         Ok(self.context.caller)
     }
 
-    /// The seed that the program sees. It cannot derive from it the seeds of the objects that it calls.
+    /// The seed that the program sees. It cannot derive from it the seeds of the objects that it
+    /// calls.
     pub(super) fn seed(&self) -> Digest {
         let Context { seed, object, .. } = self.context;
-        if self.is_query { seed } else { smt_types::hash::hash_of(smt_types::Domain::OperationSeed, &(seed, object)) }
+        if self.is_query {
+            seed
+        } else {
+            smt_types::hash::hash_of(smt_types::Domain::OperationSeed, &(seed, object))
+        }
     }
 
-    /// The context, for its time or ordinal. Those change without a write, and with them the answer of a query.
+    /// The context, for its time or ordinal. Those change without a write, and with them the answer
+    /// of a query.
     pub(super) fn moment(&mut self) -> &Context {
         if self.is_query && self.reads.last() != Some(&VOLATILE) {
             self.reads.push(VOLATILE);
@@ -265,7 +339,8 @@ impl Call {
     }
 
     fn full_key(&self, key: &[u8]) -> Result<Vec<u8>, Failure> {
-        let is_good = key.len() <= MAX_KEY_BYTES && key.first().is_some_and(|first| *first >= FIRST_KEY_BYTE);
+        let is_good =
+            key.len() <= MAX_KEY_BYTES && key.first().is_some_and(|first| *first >= FIRST_KEY_BYTE);
         if is_good { Ok([&self.base, key].concat()) } else { Err(bad_key()) }
     }
 
@@ -286,30 +361,41 @@ impl Call {
         Ok(value)
     }
 
-    /// The first entry of the object's state behind `key` whose key begins with the same `prefix` bytes. An empty key is before all others.
+    /// The first entry of the object's state behind `key` whose key begins with the same `prefix`
+    /// bytes. An empty key is before all others.
     ///
     /// # Errors
     /// A key that no program can have; out of fuel.
     pub fn next(&mut self, key: &[u8], prefix: usize) -> Result<Option<StateEntry>, Failure> {
         let first = if key.is_empty() { before_own(&self.base) } else { self.full_key(key)? };
         let prefix = self.begin_search(key, prefix)?;
-        let changes = self.changes.range::<[u8], _>((Bound::Excluded(&first[..]), Bound::Unbounded));
+        let changes =
+            self.changes.range::<[u8], _>((Bound::Excluded(&first[..]), Bound::Unbounded));
         let (found, skipped) =
-            nearest(self.states.behind(&first), changes, Ordering::Less, |key| key.starts_with(&prefix));
-        self.reads.push((first, found.as_ref().map_or_else(|| behind_all(&prefix), |(key, _)| key.clone())));
+            nearest(self.states.behind(&first), changes, Ordering::Less, |key| {
+                key.starts_with(&prefix)
+            });
+        self.reads.push((
+            first,
+            found.as_ref().map_or_else(|| behind_all(&prefix), |(key, _)| key.clone()),
+        ));
         self.end_search(found, skipped)
     }
 
-    /// The last entry before `key` whose key begins with the same `prefix` bytes. An empty key is behind all others.
+    /// The last entry before `key` whose key begins with the same `prefix` bytes. An empty key is
+    /// behind all others.
     ///
     /// # Errors
     /// A key that no program can have; out of fuel.
     pub fn previous(&mut self, key: &[u8], prefix: usize) -> Result<Option<StateEntry>, Failure> {
         let last = if key.is_empty() { behind_all(&self.base) } else { self.full_key(key)? };
         // The state that an upgrade has saved lies before the program's own keys.
-        let first = self.begin_search(key, prefix)?.max([&self.base[..], &[FIRST_KEY_BYTE]].concat());
-        let changes = self.changes.range::<[u8], _>((Bound::Unbounded, Bound::Excluded(&last[..]))).rev();
-        let (found, skipped) = nearest(self.states.before(&last), changes, Ordering::Greater, |key| *key >= *first);
+        let first =
+            self.begin_search(key, prefix)?.max([&self.base[..], &[FIRST_KEY_BYTE]].concat());
+        let changes =
+            self.changes.range::<[u8], _>((Bound::Unbounded, Bound::Excluded(&last[..]))).rev();
+        let (found, skipped) =
+            nearest(self.states.before(&last), changes, Ordering::Greater, |key| *key >= *first);
         self.reads.push((found.as_ref().map_or(first, |(key, _)| key.clone()), last));
         self.end_search(found, skipped)
     }
@@ -322,7 +408,11 @@ impl Call {
     }
 
     /// Pays for what a search has passed and found, and returns the entry as the program sees it.
-    fn end_search(&mut self, found: Option<StateEntry>, skipped: u64) -> Result<Option<StateEntry>, Failure> {
+    fn end_search(
+        &mut self,
+        found: Option<StateEntry>,
+        skipped: u64,
+    ) -> Result<Option<StateEntry>, Failure> {
         let found = found.map(|(mut full, value)| (full.split_off(self.base.len()), value));
         let bytes = found.as_ref().map_or(0, |(key, value)| key.len().saturating_add(value.len()));
         self.pay(SKIP_FUEL.saturating_mul(skipped), bytes)?;
@@ -352,13 +442,17 @@ impl Call {
         Ok(())
     }
 
-    /// Sends an event to the clients that watch the object. Events of a call that fails are dropped.
+    /// Sends an event to the clients that watch the object. Events of a call that fails are
+    /// dropped.
     ///
     /// # Errors
     /// Too long, or out of fuel.
     pub fn emit(&mut self, name: String, event: Vec<u8>) -> Result<(), Failure> {
         self.store(Expense::Effect, WRITE_FUEL, name.len().saturating_add(event.len()))?;
-        self.add_notes(Notes { events: vec![(self.context.object, name, event)], ..Notes::default() })
+        self.add_notes(Notes {
+            events: vec![(self.context.object, name, event)],
+            ..Notes::default()
+        })
     }
 
     /// Adds events, lines, calls and payments to those so far.
@@ -372,14 +466,19 @@ impl Call {
             }
         }
         self.notes.events.extend(notes.events);
-        let bytes = self.notes.events.iter().map(|(_, name, event)| name.len().saturating_add(event.len()));
+        let bytes =
+            self.notes.events.iter().map(|(_, name, event)| name.len().saturating_add(event.len()));
         if bytes.sum::<usize>() > MAX_EVENT_BYTES {
-            return Err(refuse("too_long", format!("the events of a call have at most {MAX_EVENT_BYTES} bytes")));
+            return Err(refuse(
+                "too_long",
+                format!("the events of a call have at most {MAX_EVENT_BYTES} bytes"),
+            ));
         }
         Ok(())
     }
 
-    /// Adds a line for people to the call's log. What is too long is cut off. The caller pays for it.
+    /// Adds a line for people to the call's log. What is too long is cut off. The caller pays for
+    /// it.
     pub(super) fn note(&mut self, line: &str) {
         self.notes.log.push_str(line);
         self.notes.log.push('\n');

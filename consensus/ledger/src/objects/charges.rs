@@ -1,19 +1,22 @@
 //! Charges each row to its holder, and fails the calls that do not fit.
 //!
-//! A holder's usage is a function of the rows alone, [`charge`]. So no code that writes a row has to think of quotas, and `audit` can count
-//! them again.
+//! A holder's usage is a function of the rows alone, [`charge`]. So no code that writes a row has
+//! to think of quotas, and `audit` can count them again.
 
 use super::call::Called;
 use super::failure::refuse;
 use super::queue::{self, Request};
 use super::records::{self, programs_used};
-use super::size::{self, Charge, Storage, Tally, Usage, Users, quota_key, row_cost, units_for, users_key};
+use super::size::{
+    self, Charge, Storage, Tally, Usage, Users, quota_key, row_cost, units_for, users_key,
+};
 use super::state::{Bytes, Changes, FIRST_KEY_BYTE, MEMBERS, SAVED, States};
 use smt_types::operation::Failure;
 use smt_types::{Address, Digest};
 use std::collections::BTreeMap;
 
-/// Who pays for a row. Nobody does for the rows that have bounds of their own, such as lanes and waiting messages.
+/// Who pays for a row. Nobody does for the rows that have bounds of their own, such as lanes and
+/// waiting messages.
 pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Charge> {
     let (object, key) = full.split_first_chunk().map(|(object, key)| (Address(*object), key))?;
     if object == Address::default() {
@@ -23,7 +26,10 @@ pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Cha
         return records::charge(key, value, row_cost(full.len(), value.len()));
     }
     if key.starts_with(MEMBERS) {
-        return Some((object, Usage { other: row_cost(full.len(), value.len()), ..Usage::default() }));
+        return Some((
+            object,
+            Usage { other: row_cost(full.len(), value.len()), ..Usage::default() },
+        ));
     }
     // A saved row costs as much as its original, so that an upgrade knows what to reserve.
     let own = key.strip_prefix(SAVED).unwrap_or(key);
@@ -34,17 +40,19 @@ pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Cha
 fn tally(storage: &Storage, states: &States, changes: &Changes) -> Tally {
     let mut tally = Tally::default();
     for (full, value) in changes {
-        let [old, new] = [states.get(full), value.as_deref()].map(|value| charge(storage, full, value?));
+        let [old, new] =
+            [states.get(full), value.as_deref()].map(|value| charge(storage, full, value?));
         tally.change(states, old, new);
     }
     tally
 }
 
-/// Enters changes, and all that follows from them: usages, the users of programs, and the end of a program that has neither a publisher nor
-/// a user. Returns the keys of both.
+/// Enters changes, and all that follows from them: usages, the users of programs, and the end of a
+/// program that has neither a publisher nor a user. Returns the keys of both.
 pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes) -> Vec<Bytes> {
     changes.extend(program_rows(storage, states, &changes));
-    let (mut tally, mut keys) = (Tally::default(), Vec::with_capacity(changes.len().saturating_add(1)));
+    let (mut tally, mut keys) =
+        (Tally::default(), Vec::with_capacity(changes.len().saturating_add(1)));
     for (full, value) in changes {
         let mut old = None;
         states.replace(&full, value.as_ref(), &mut |value| old = charge(storage, &full, value));
@@ -59,12 +67,15 @@ pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes
     keys
 }
 
-/// The changes to the users of programs, and the deletion of abandoned programs. Nobody pays for these rows.
+/// The changes to the users of programs, and the deletion of abandoned programs. Nobody pays for
+/// these rows.
 fn program_rows(storage: &Storage, states: &States, changes: &Changes) -> Changes {
     let mut users: BTreeMap<Digest, Users> = BTreeMap::new();
     for (full, value) in changes.iter().filter(|(full, _)| full.starts_with(&storage.registry.0)) {
         for (value, step) in [(states.get(full), -1), (value.as_deref(), 1)] {
-            for (program, bytes) in value.into_iter().flat_map(|value| programs_used(&storage.registry, full, value)) {
+            for (program, bytes) in
+                value.into_iter().flat_map(|value| programs_used(&storage.registry, full, value))
+            {
                 users
                     .entry(program)
                     .or_insert_with(|| size::value(states.get(&users_key(&program))))
@@ -77,7 +88,9 @@ fn program_rows(storage: &Storage, states: &States, changes: &Changes) -> Change
         let (key, row) = (users_key(&program), size::row(&users));
         if row.is_none() {
             rows.extend(
-                records::abandoned(&storage.registry, states, &program).into_iter().map(|key| (key.into(), None)),
+                records::abandoned(&storage.registry, states, &program)
+                    .into_iter()
+                    .map(|key| (key.into(), None)),
             );
         }
         if states.get(&key) != row.as_deref() {
@@ -97,19 +110,28 @@ pub(super) fn with_requests(
     let mut tally = tally(storage, states, changes);
     for (object, request) in requests {
         let Request::Schedule(queued) = request else { continue };
-        tally.change(states, None, Some((*object, Usage { other: queued.cost(object), ..Usage::default() })));
+        tally.change(
+            states,
+            None,
+            Some((*object, Usage { other: queued.cost(object), ..Usage::default() })),
+        );
     }
     tally
 }
 
 /// Refuses a call with which a holder grows beyond its bound. Shrinking always works.
-fn check(storage: &Storage, states: &States, Called { changes, requests, .. }: &Called) -> Result<(), Failure> {
+fn check(
+    storage: &Storage,
+    states: &States,
+    Called { changes, requests, .. }: &Called,
+) -> Result<(), Failure> {
     for (holder, (before, after)) in with_requests(storage, states, changes, requests).0 {
         if after.bytes() <= before.bytes() {
             continue;
         }
         let key = quota_key(&holder);
-        let quota = size::value(changes.get(&key).map_or_else(|| states.get(&key), Option::as_deref));
+        let quota =
+            size::value(changes.get(&key).map_or_else(|| states.get(&key), Option::as_deref));
         let capacity = storage.capacity(&holder, quota);
         if after.bytes() > capacity {
             return Err(state_full(storage, &holder, after.bytes(), capacity));
@@ -133,12 +155,17 @@ fn state_full(storage: &Storage, holder: &Address, bytes: u64, capacity: u64) ->
         ("your key's", "Remove programs with `smt-node object remove`")
     };
     let buy = match storage.prices.filter(|_| !storage.is_built_in(holder)) {
-        Some(_) => format!(", or raise the quota to {} units with `smt-node object fund`", units_for(bytes)),
+        Some(_) => format!(
+            ", or raise the quota to {} units with `smt-node object fund`",
+            units_for(bytes)
+        ),
         None => String::new(),
     };
     let (needed, has) = (bytes.div_ceil(1 << 10), capacity >> 10);
     refuse(
         "state_full",
-        format!("{whose} storage is full: it has {has} KiB and would need {needed} KiB. {shrink}{buy}"),
+        format!(
+            "{whose} storage is full: it has {has} KiB and would need {needed} KiB. {shrink}{buy}"
+        ),
     )
 }

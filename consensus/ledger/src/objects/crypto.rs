@@ -1,6 +1,8 @@
-//! SHA-256 and the verification of signatures, for programs. Each takes its fuel before it works, whether the input is valid or not.
+//! SHA-256 and the verification of signatures, for programs. Each takes its fuel before it works,
+//! whether the input is valid or not.
 
-// The SDK is copied into developers' projects, so the file that both need lies there. A change of it changes the network's rules.
+// The SDK is copied into developers' projects, so the file that both need lies there. A change of
+// it changes the network's rules.
 #[path = "../../../../sdk/object/src/crypto/algorithms.rs"]
 mod algorithms;
 
@@ -52,6 +54,10 @@ impl Call {
 
     fn pay_for_hashing(&mut self, price: u64, inputs: &[&[u8]]) -> Result<(), Failure> {
         let bytes: usize = inputs.iter().map(|input| input.len()).sum();
-        self.spend(Expense::Proof, price.saturating_add(HASHED_BYTE_FUEL.saturating_mul(bytes as u64)), bytes)
+        self.spend(
+            Expense::Proof,
+            price.saturating_add(HASHED_BYTE_FUEL.saturating_mul(bytes as u64)),
+            bytes,
+        )
     }
 }

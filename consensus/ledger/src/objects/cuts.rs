@@ -1,7 +1,8 @@
-//! The objects' state at each epoch cut, with the trie that commits to it: H(ObjectKey, object ‖ key) → H(ObjectValue, value).
+//! The objects' state at each epoch cut, with the trie that commits to it: H(ObjectKey, object ‖
+//! key) → H(ObjectValue, value).
 //!
-//! The live state runs ahead of the cuts, so [`Objects`] keeps each entry's changes until a cut includes it. It also keeps recent cuts, for
-//! proofs, replays and state sync.
+//! The live state runs ahead of the cuts, so [`Objects`] keeps each entry's changes until a cut
+//! includes it. It also keeps recent cuts, for proofs, replays and state sync.
 
 use super::budgets;
 use super::live::LiveObjects;
@@ -19,7 +20,9 @@ use smt_consensus::ports::{ObjectChanges, Runner};
 use smt_trie::{Key, Leaf, Proof, Settings, Trie, View};
 use smt_types::credit::Credit;
 use smt_types::proof::{trie_key, value_digest};
-use smt_types::{Address, Amount, Budgets, Canonical, Digest, Epoch, Limits, LogPoint, Rules, ShardAddress};
+use smt_types::{
+    Address, Amount, Budgets, Canonical, Digest, Epoch, Limits, LogPoint, Rules, ShardAddress,
+};
 use std::collections::VecDeque;
 use std::mem::take;
 use std::sync::Arc;
@@ -27,10 +30,12 @@ use std::sync::Arc;
 /// Most memory for earlier cuts, which serve proofs and replays.
 const PAST_BYTES_MAX: u64 = 256 << 20;
 
-/// What a changed row costs beside its old version: copies of its page, and of the nodes above it in the map and in the trie.
+/// What a changed row costs beside its old version: copies of its page, and of the nodes above it
+/// in the map and in the trie.
 const PATH_BYTES: u64 = PAGE_BYTES as u64 + (1 << 10);
 
-/// The live state is rebased once cuts have taken so many times as many changes as would have to be applied again.
+/// The live state is rebased once cuts have taken so many times as many changes as would have to be
+/// applied again.
 const REBASE_RATIO: usize = 8;
 
 /// Cuts that are remembered.
@@ -58,7 +63,8 @@ pub(crate) struct Settlement {
     changed: Vec<Row>,
     /// See [`Cut::replaced`].
     replaced: u64,
-    /// Rows of the payments and messages that it brings for objects. Only these are not in the live state yet.
+    /// Rows of the payments and messages that it brings for objects. Only these are not in the live
+    /// state yet.
     arrivals: Changes,
     /// The keys of its operations' records.
     pub(crate) operations: Vec<Key>,
@@ -70,7 +76,8 @@ impl Settlement {
         Settlement { time_us, ..self }
     }
 
-    /// Adds a change of the budgets, before anything is entered. Like an arrival, it reaches the live state when the cut ends.
+    /// Adds a change of the budgets, before anything is entered. Like an arrival, it reaches the
+    /// live state when the cut ends.
     pub(crate) fn change_budgets(&mut self, new: Budgets) {
         for changes in [&mut self.open, &mut self.arrivals] {
             changes.insert(budgets::key(), Some(new.to_bytes().into()));
@@ -100,7 +107,8 @@ struct Cut {
 #[derive(Clone, Debug)]
 pub(crate) struct Objects {
     live: LiveObjects,
-    /// While the executor works on a copy of the live state: the arrivals that cuts have brought since, which that copy lacks.
+    /// While the executor works on a copy of the live state: the arrivals that cuts have brought
+    /// since, which that copy lacks.
     lent: Option<Changes>,
     /// Entries that no cut holds.
     ahead: VecDeque<Run>,
@@ -113,7 +121,8 @@ pub(crate) struct Objects {
     root: Digest,
     /// The end of the log at the newest cut.
     end: LogPoint,
-    /// The newest cut that has changed something, and those before it, the oldest first. The trie retains their versions.
+    /// The newest cut that has changed something, and those before it, the oldest first. The trie
+    /// retains their versions.
     cuts: VecDeque<Cut>,
     /// See [`past::age_us_max`].
     past_us_max: u64,
@@ -137,11 +146,17 @@ impl Objects {
         (rules, states, end): (Rules, States, LogPoint),
     ) -> Result<Objects, LedgerError> {
         let leaves = states.iter().map(|(key, value)| (row_key(&key), leaf(value)));
-        let mut trie =
-            build_trie(Settings::small(0), leaves).map_err(|source| LedgerError::Accounts { shard, source })?;
+        let mut trie = build_trie(Settings::small(0), leaves)
+            .map_err(|source| LedgerError::Accounts { shard, source })?;
         trie.retain(epoch.0);
         let root = Digest(trie.root().hash);
-        let cuts = VecDeque::from([Cut { epoch, time_us: 0, end: end.position, states: states.clone(), replaced: 0 }]);
+        let cuts = VecDeque::from([Cut {
+            epoch,
+            time_us: 0,
+            end: end.position,
+            states: states.clone(),
+            replaced: 0,
+        }]);
         let live = LiveObjects::new(shard, limits, rules, states, end.position);
         Ok(Objects {
             budgets: live.budgets(),
@@ -198,7 +213,8 @@ impl Objects {
         Arc::new(Lent(self.live.clone()))
     }
 
-    /// Goes on from what entries have made of that copy. They cannot have seen the arrivals that it lacks, so the order does not matter.
+    /// Goes on from what entries have made of that copy. They cannot have seen the arrivals that it
+    /// lacks, so the order does not matter.
     pub(crate) fn take_back(&mut self, changes: ObjectChanges) {
         let Runs { live, runs } =
             Arc::unwrap_or_clone(changes.downcast().expect("a ledger gets back what it has lent"));
@@ -208,13 +224,16 @@ impl Objects {
         self.rebase();
     }
 
-    /// Builds the live state again from the newest cut and the entries behind it. Its content stays the same. Both apply each change to their
-    /// own map, so without this they would end up with two copies of every page.
+    /// Builds the live state again from the newest cut and the entries behind it. Its content stays
+    /// the same. Both apply each change to their own map, so without this they would end up with
+    /// two copies of every page.
     fn rebase(&mut self) {
         if self.lent.is_some() || !take(&mut self.is_rebase_due) {
             return;
         }
-        if self.ahead.iter().map(|run| run.changes.len()).sum::<usize>() > self.unshared / REBASE_RATIO {
+        if self.ahead.iter().map(|run| run.changes.len()).sum::<usize>()
+            > self.unshared / REBASE_RATIO
+        {
             return;
         }
         let mut states = self.newest().clone();
@@ -249,24 +268,37 @@ impl Objects {
             .expect("the registry's account holds them")
     }
 
-    /// The room for the messages of the next cut. It is judged by the newest cut, because replicas have run the log to different entries.
+    /// The room for the messages of the next cut. It is judged by the newest cut, because replicas
+    /// have run the log to different entries.
     pub(crate) fn room(&self) -> Room<'_> {
         Room::new(self.newest(), self.live.limits.arrivals_max)
     }
 
     /// What a cut changes whose log ends at `end`. `arrivals`: what it brings for objects.
     pub(crate) fn settle(&self, end: LogPoint, arrivals: Changes) -> Settlement {
-        let last = if planted(Bug::LiveObjectState) { LogPoint { position: u64::MAX, ..end } } else { end };
+        let last = if planted(Bug::LiveObjectState) {
+            LogPoint { position: u64::MAX, ..end }
+        } else {
+            end
+        };
         let mut open = arrivals.clone();
         let changes = self.runs(last).flat_map(|run| &run.changes);
         open.extend(changes.map(|(key, value)| (key.clone(), value.clone())));
         let operations = self.runs(end).flat_map(|run| run.operations.iter().copied()).collect();
-        Settlement { end, states: self.newest().clone(), open, arrivals, operations, ..Settlement::default() }
+        Settlement {
+            end,
+            states: self.newest().clone(),
+            open,
+            arrivals,
+            operations,
+            ..Settlement::default()
+        }
     }
 
     /// Bytes that the entries in no cut have used.
     pub(crate) fn uncut_bytes(&self) -> u64 {
-        let [live, cut] = [&self.live.states, self.newest()].map(|states| super::queue::budget(states).total.bytes);
+        let [live, cut] = [&self.live.states, self.newest()]
+            .map(|states| super::queue::budget(states).total.bytes);
         live.saturating_sub(cut)
     }
 
@@ -275,7 +307,8 @@ impl Objects {
         self.cuts.back().map_or(&self.live.states, |cut| &cut.states)
     }
 
-    /// Enters the next changes of a cut into its states and into the trie: `count` small rows, or fewer large ones.
+    /// Enters the next changes of a cut into its states and into the trie: `count` small rows, or
+    /// fewer large ones.
     pub(crate) fn enter(&mut self, settlement: &mut Settlement, count: usize) {
         let Settlement { states, open, changed, replaced, .. } = settlement;
         let (mut leaves, mut work) = (Vec::new(), count.saturating_mul(ROW_WORK));
@@ -289,7 +322,9 @@ impl Objects {
             }
             let length = |value: Option<&[u8]>| value.map_or(0, <[u8]>::len);
             work = work.saturating_sub(ROW_WORK).saturating_sub(length(value.as_deref()));
-            *replaced = replaced.saturating_add(row_cost(key.len(), length(old))).saturating_add(PATH_BYTES);
+            *replaced = replaced
+                .saturating_add(row_cost(key.len(), length(old)))
+                .saturating_add(PATH_BYTES);
             leaves.push((row_key(&key), value.as_deref().map(leaf)));
             changed.push((key.to_vec(), value.as_deref().map(<[u8]>::to_vec)));
             states.set(&key, value.as_ref());
@@ -305,8 +340,10 @@ impl Objects {
             None => drop(self.live.apply(arrivals)),
         }
         (self.root, self.end) = (Digest(self.trie.root().hash), end);
-        let taken = self.ahead.drain(..self.ahead.partition_point(|run| run.position <= end.position));
-        self.unshared = taken.map(|run| run.changes.len()).fold(self.unshared, usize::saturating_add);
+        let taken =
+            self.ahead.drain(..self.ahead.partition_point(|run| run.position <= end.position));
+        self.unshared =
+            taken.map(|run| run.changes.len()).fold(self.unshared, usize::saturating_add);
         if changed.is_empty() {
             return Vec::new();
         }
@@ -322,9 +359,12 @@ impl Objects {
     /// Forgets the oldest cuts beyond the limits.
     fn forget(&mut self) {
         let mut replaced: u64 = self.cuts.iter().skip(1).map(|cut| cut.replaced).sum();
-        let since_us = self.cuts.back().map_or(0, |newest| newest.time_us.saturating_sub(self.past_us_max));
+        let since_us =
+            self.cuts.back().map_or(0, |newest| newest.time_us.saturating_sub(self.past_us_max));
         while let Some(next) = self.cuts.get(1)
-            && (replaced > PAST_BYTES_MAX || self.cuts.len() > PAST_CUTS_MAX || next.time_us < since_us)
+            && (replaced > PAST_BYTES_MAX
+                || self.cuts.len() > PAST_CUTS_MAX
+                || next.time_us < since_us)
         {
             replaced = replaced.saturating_sub(next.replaced);
             self.cuts.pop_front();
@@ -355,7 +395,12 @@ impl Objects {
     }
 
     /// A value at the cut of `epoch`, or its absence, with the proof against the root of then.
-    pub(crate) fn prove(&self, epoch: Epoch, object: &Address, key: &[u8]) -> Option<(Option<Vec<u8>>, Proof)> {
+    pub(crate) fn prove(
+        &self,
+        epoch: Epoch,
+        object: &Address,
+        key: &[u8],
+    ) -> Option<(Option<Vec<u8>>, Proof)> {
         let (view, states) = self.at(epoch)?;
         let value = states.get(full_key(object, key).as_slice()).map(|value| value.to_vec());
         Some((value, view.prove(&trie_key(object, key))))
@@ -390,13 +435,20 @@ mod tests {
     #[test]
     fn a_cut_is_forgotten_a_quarter_of_an_hour_after_it_was_replaced() {
         let empty = (Rules::OBJECTS, States::new(), LogPoint::default());
-        let mut objects = Objects::new(ShardAddress::ROOT, Limits::DEVELOPMENT, Epoch(0), empty).unwrap();
+        let mut objects =
+            Objects::new(ShardAddress::ROOT, Limits::DEVELOPMENT, Epoch(0), empty).unwrap();
         for (epoch, minute, oldest) in [(1u8, 100u64, 0), (2, 115, 0), (3, 116, 1), (4, 500, 3)] {
-            let rows = std::iter::once((vec![epoch; 33].into(), Some(vec![epoch].into()))).collect();
-            let mut settlement = objects.settle(LogPoint::default(), rows).at(minute.saturating_mul(60_000_000));
+            let rows =
+                std::iter::once((vec![epoch; 33].into(), Some(vec![epoch].into()))).collect();
+            let mut settlement =
+                objects.settle(LogPoint::default(), rows).at(minute.saturating_mul(60_000_000));
             objects.enter(&mut settlement, usize::MAX);
             objects.finish(Epoch(epoch.into()), settlement);
-            assert_eq!((0..5).find(|epoch| objects.at(Epoch(*epoch)).is_some()), Some(oldest), "in minute {minute}");
+            assert_eq!(
+                (0..5).find(|epoch| objects.at(Epoch(*epoch)).is_some()),
+                Some(oldest),
+                "in minute {minute}"
+            );
         }
     }
 
@@ -404,9 +456,12 @@ mod tests {
     fn a_slice_of_a_cut_has_few_large_rows() {
         let cut = |count| {
             let empty = (Rules::OBJECTS, States::new(), LogPoint::default());
-            let mut objects = Objects::new(ShardAddress::ROOT, Limits::DEVELOPMENT, Epoch(0), empty).unwrap();
-            let rows = (1..=8u8).map(|byte| (vec![byte; 33].into(), Some(vec![byte; 64 << 10].into())));
-            let (mut settlement, mut slices) = (objects.settle(LogPoint::default(), rows.collect()), 0u32);
+            let mut objects =
+                Objects::new(ShardAddress::ROOT, Limits::DEVELOPMENT, Epoch(0), empty).unwrap();
+            let rows =
+                (1..=8u8).map(|byte| (vec![byte; 33].into(), Some(vec![byte; 64 << 10].into())));
+            let (mut settlement, mut slices) =
+                (objects.settle(LogPoint::default(), rows.collect()), 0u32);
             while !settlement.is_entered() {
                 objects.enter(&mut settlement, count);
                 slices = slices.saturating_add(1);

@@ -1,4 +1,5 @@
-//! The types of data in a description. `docs/reference/data-types.md` has their JSON and their bytes.
+//! The types of data in a description. `docs/reference/data-types.md` has their JSON and their
+//! bytes.
 
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error, IntoDeserializer, MapAccess, Visitor};
@@ -176,7 +177,9 @@ impl<'de> Visitor<'de> for TypeVisitor {
             *second = Member::next(&mut map)?;
         }
         let is_too_long = matches!(members, [_, Some(_)]) && Member::next(&mut map)?.is_some();
-        if let [Some(Member::Len(_) | Member::Key(_) | Member::Fields(_) | Member::Cases(_)), _] = members {
+        if let [Some(Member::Len(_) | Member::Key(_) | Member::Fields(_) | Member::Cases(_)), _] =
+            members
+        {
             members.reverse();
         }
         Ok(match members {
@@ -187,13 +190,16 @@ impl<'de> Visitor<'de> for TypeVisitor {
             [Some(Member::Record(record)), Some(Member::Fields(fields))] => {
                 Type::Record { record, fields: fields.into() }
             }
-            [Some(Member::Choice(choice)), Some(Member::Cases(cases))] => Type::Choice { choice, cases: cases.into() },
+            [Some(Member::Choice(choice)), Some(Member::Cases(cases))] => {
+                Type::Choice { choice, cases: cases.into() }
+            }
             _ => return Err(Error::custom(KINDS_OF_TYPES)),
         })
     }
 }
 
-const KINDS_OF_TYPES: &str = "a type is one of option, list, set, tuple, bytes, array with len, map with key, record with fields, and choice with cases";
+const KINDS_OF_TYPES: &str = "a type is one of option, list, set, tuple, bytes, array with len, \
+                              map with key, record with fields, and choice with cases";
 
 /// A member of the JSON object of a type. Boxed slices keep no spare room.
 enum Member {
@@ -215,7 +221,9 @@ impl Member {
             "option" => Member::Whole(Type::Option { option: map.next_value()? }),
             "list" => Member::Whole(Type::List { list: map.next_value()? }),
             "set" => Member::Whole(Type::Set { set: map.next_value()? }),
-            "tuple" => Member::Whole(Type::Tuple { tuple: map.next_value::<Box<[Type]>>()?.into() }),
+            "tuple" => {
+                Member::Whole(Type::Tuple { tuple: map.next_value::<Box<[Type]>>()?.into() })
+            }
             "bytes" => Member::Whole(Type::Bytes { bytes: map.next_value()? }),
             "array" => Member::Array(map.next_value()?),
             "len" => Member::Len(map.next_value()?),
@@ -238,7 +246,8 @@ impl Type {
 
     /// The greatest product of the lengths of arrays that lie inside each other.
     pub(super) fn array_items(&self) -> usize {
-        let own = if let Type::Bytes { bytes: len } | Type::Array { len, .. } = self { *len } else { 1 };
+        let own =
+            if let Type::Bytes { bytes: len } | Type::Array { len, .. } = self { *len } else { 1 };
         self.most_of_parts(Type::array_items).max(1).saturating_mul(own.max(1))
     }
 
@@ -259,7 +268,9 @@ impl Type {
             Type::Map { key, map } => vec![key, map],
             Type::Tuple { tuple } => tuple.iter().collect(),
             Type::Record { fields, .. } => fields.iter().map(|field| &field.of).collect(),
-            Type::Choice { cases, .. } => cases.iter().flat_map(|case| &case.fields).map(|field| &field.of).collect(),
+            Type::Choice { cases, .. } => {
+                cases.iter().flat_map(|case| &case.fields).map(|field| &field.of).collect()
+            }
         }
     }
 }
@@ -300,7 +311,9 @@ impl fmt::Display for Type {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Type::Plain(plain) => plain.fmt(f),
-            Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => f.write_str(name),
+            Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => {
+                f.write_str(name)
+            }
             Type::Option { option } => write!(f, "{option} or null"),
             Type::List { list } => write!(f, "list of {list}"),
             Type::Bytes { bytes } => write!(f, "string of {bytes} bytes"),

@@ -5,7 +5,8 @@ use super::failure::refuse;
 use smt_types::operation::Failure;
 use std::fmt::{self, Display};
 
-/// What is wrong with a module. Replicas must agree on an outcome's text, so a library's words are kept apart from ours.
+/// What is wrong with a module. Replicas must agree on an outcome's text, so a library's words are
+/// kept apart from ours.
 #[derive(Debug)]
 pub(super) struct Defect {
     text: String,

@@ -1,7 +1,7 @@
 //! The registry's work on quotas: it sells units, moves them between holders, and buys them back.
 //!
-//! The deposits are part of the registry's balance. Units that move or are released take their share of the quota's deposit with them, so
-//! nobody gains by a change of the price.
+//! The deposits are part of the registry's balance. Units that move or are released take their
+//! share of the quota's deposit with them, so nobody gains by a change of the price.
 
 use super::bill::Expense;
 use super::call::{Call, READ_FUEL, WRITE_FUEL};
@@ -17,14 +17,21 @@ const CHANGE: &str = "storage: change";
 
 impl Quota {
     fn plus(self, more: Quota) -> Option<Quota> {
-        Some(Quota { units: self.units.checked_add(more.units)?, deposit: self.deposit.checked_add(more.deposit)? })
+        Some(Quota {
+            units: self.units.checked_add(more.units)?,
+            deposit: self.deposit.checked_add(more.deposit)?,
+        })
     }
 
     /// So many units with their share of the deposit, and the rest.
     fn split(self, units: u32) -> Option<(Quota, Quota)> {
-        let share = u128::from(self.deposit.0).checked_mul(units.into())?.checked_div(self.units.into())?;
+        let share =
+            u128::from(self.deposit.0).checked_mul(units.into())?.checked_div(self.units.into())?;
         let deposit = Amount(u64::try_from(share).ok()?);
-        let rest = Quota { units: self.units.checked_sub(units)?, deposit: self.deposit.checked_sub(deposit)? };
+        let rest = Quota {
+            units: self.units.checked_sub(units)?,
+            deposit: self.deposit.checked_sub(deposit)?,
+        };
         Some((Quota { units, deposit }, rest))
     }
 }
@@ -51,7 +58,8 @@ impl Call {
         Ok(())
     }
 
-    /// Buys units for `holder` with an amount that the caller has paid, until its quota has `target`. Pays the rest back.
+    /// Buys units for `holder` with an amount that the caller has paid, until its quota has
+    /// `target`. Pays the rest back.
     pub(super) fn buy(
         &mut self,
         prices: &Prices,
@@ -59,14 +67,22 @@ impl Call {
         target: Option<u32>,
         amount: Amount,
     ) -> Result<(), Failure> {
-        let (quota, in_use): (Quota, u32) = (self.tallied(&quota_key(holder))?, self.tallied(&units_key())?);
+        let (quota, in_use): (Quota, u32) =
+            (self.tallied(&quota_key(holder))?, self.tallied(&units_key())?);
         let wanted = target.map_or(u32::MAX, |target| target.saturating_sub(quota.units));
         let (units, cost) = purchase(prices, in_use, wanted, amount).ok_or_else(overflow)?;
         if units == 0 {
             return Err(match () {
-                () if wanted == 0 => refuse("already_funded", format!("the quota has {} units already", quota.units)),
-                () if in_use >= prices.units_max => refuse("shard_full", "all storage is sold; use another shard"),
-                () => refuse("too_little", "the amount buys no unit; `smt-node object show` has the present price"),
+                () if wanted == 0 => {
+                    refuse("already_funded", format!("the quota has {} units already", quota.units))
+                }
+                () if in_use >= prices.units_max => {
+                    refuse("shard_full", "all storage is sold; use another shard")
+                }
+                () => refuse(
+                    "too_little",
+                    "the amount buys no unit; `smt-node object show` has the present price",
+                ),
             });
         }
         let rest = amount.checked_sub(cost).ok_or_else(overflow)?;
@@ -83,16 +99,29 @@ impl Call {
         self.give(object, moved)
     }
 
-    /// Gives up free units of `holder`, and pays their deposit to the caller. Returns what the caller gets.
-    pub(super) fn release(&mut self, prices: &Prices, holder: &Address, units: u32) -> Result<Amount, Failure> {
-        let (freed, in_use): (Quota, u32) = (self.take(holder, units)?, self.tallied(&units_key())?);
+    /// Gives up free units of `holder`, and pays their deposit to the caller. Returns what the
+    /// caller gets.
+    pub(super) fn release(
+        &mut self,
+        prices: &Prices,
+        holder: &Address,
+        units: u32,
+    ) -> Result<Amount, Failure> {
+        let (freed, in_use): (Quota, u32) =
+            (self.take(holder, units)?, self.tallied(&units_key())?);
         self.set_row(units_key(), size::row(&in_use.checked_sub(units).ok_or_else(overflow)?))?;
         self.pay_out(prices, freed.deposit, "storage: released")
     }
 
-    /// Pays the caller what the fee leaves of `amount`, and returns that. An object gets all of it with the reply to its message, because it
-    /// could refuse a payment, which would then belong to nobody.
-    pub(super) fn pay_out(&mut self, prices: &Prices, amount: Amount, memo: &str) -> Result<Amount, Failure> {
+    /// Pays the caller what the fee leaves of `amount`, and returns that. An object gets all of it
+    /// with the reply to its message, because it could refuse a payment, which would then belong to
+    /// nobody.
+    pub(super) fn pay_out(
+        &mut self,
+        prices: &Prices,
+        amount: Amount,
+        memo: &str,
+    ) -> Result<Amount, Failure> {
         if self.context.caller.is_object() {
             return self.refund(amount).map(|()| amount);
         }
@@ -106,7 +135,8 @@ impl Call {
         let free = quota.units.saturating_sub(units_for(usage(self.states(), holder).bytes()));
         let Some((taken, rest)) = quota.split(units).filter(|_| units <= free) else {
             let text = format!(
-                "this takes {units} free units, but only {free} of the quota's {} are free. `smt-node object fund` buys more",
+                "this takes {units} free units, but only {free} of the quota's {} are free. \
+                 `smt-node object fund` buys more",
                 quota.units
             );
             return Err(refuse("too_few_units", text));

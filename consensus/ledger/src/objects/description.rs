@@ -21,13 +21,15 @@ const EVENTS_MAX: usize = 64;
 /// Most types inside each other.
 const NESTING_MAX: usize = 16;
 
-/// Most items of an array of fixed length, times those of the arrays in it. A client in Rust has them all on its stack.
+/// Most items of an array of fixed length, times those of the arrays in it. A client in Rust has
+/// them all on its stack.
 const ARRAY_ITEMS_MAX: usize = 64 << 10;
 
 /// Longest name of a field of the state or of an event, in bytes.
 const MAX_NAME_BYTES: usize = 64;
 
-/// An object pays in advance for its record, in which an upgrade lists the fields and indexes that it works on.
+/// An object pays in advance for its record, in which an upgrade lists the fields and indexes that
+/// it works on.
 const PREFIX_BYTES_MAX: usize = FIELDS_MAX * (MAX_NAME_BYTES + 5);
 
 /// The method that converts the state for a new version. Clients cannot call it.
@@ -69,12 +71,14 @@ pub struct Event {
     pub name: String,
     /// For people.
     pub text: String,
-    /// Type of its values. Only the program vouches for it: the network does not check what is emitted.
+    /// Type of its values. Only the program vouches for it: the network does not check what is
+    /// emitted.
     #[serde(rename = "type")]
     pub of: Type,
 }
 
-/// How a field is kept. A plain field and a value have one entry, a list and a table have one for each item.
+/// How a field is kept. A plain field and a value have one entry, a list and a table have one for
+/// each item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum FieldKind {
@@ -175,18 +179,33 @@ impl Description {
     }
 
     pub(super) fn parse(text: &str) -> Result<Description, Defect> {
-        at_most(text.len(), MAX_BYTES, "bytes of description", "Shorten the doc comments of its methods")?;
+        at_most(
+            text.len(),
+            MAX_BYTES,
+            "bytes of description",
+            "Shorten the doc comments of its methods",
+        )?;
         let parsed = serde_json::from_str::<Description>(text);
         // A later interface may have other fields.
-        let abi =
-            parsed.as_ref().map(|found| found.abi).or_else(|_| serde_json::from_str(text).map(|Interface { abi }| abi));
+        let abi = parsed
+            .as_ref()
+            .map(|found| found.abi)
+            .or_else(|_| serde_json::from_str(text).map(|Interface { abi }| abi));
         if let Some(abi) = abi.ok().filter(|abi| *abi != ABI) {
-            return Err(Defect::new(format!("the module is made for interface {abi}; this network has {ABI}")));
+            return Err(Defect::new(format!(
+                "the module is made for interface {abi}; this network has {ABI}"
+            )));
         }
-        let found = parsed.map_err(|error| Defect::found("the description cannot be read", error))?;
+        let found =
+            parsed.map_err(|error| Defect::found("the description cannot be read", error))?;
         at_most(found.state.len(), FIELDS_MAX, "fields", "Group some of them in a struct")?;
         at_most(found.indexes().count(), INDEXES_MAX, "indexes", "Split the program")?;
-        at_most(found.prefix_bytes(), PREFIX_BYTES_MAX, "bytes for the names of fields and indexes", "Shorten them")?;
+        at_most(
+            found.prefix_bytes(),
+            PREFIX_BYTES_MAX,
+            "bytes for the names of fields and indexes",
+            "Shorten them",
+        )?;
         at_most(found.methods.len(), METHODS_MAX, "methods", "Split the program")?;
         at_most(found.events.len(), EVENTS_MAX, "events", "Let one event carry an enum")?;
         found.check_event_names()?;
@@ -198,31 +217,40 @@ impl Description {
         if ids.len() < found.methods.len() {
             return Err(Defect::new("two methods have the same id"));
         }
-        if found.methods.iter().any(|method| (method.kind == MethodKind::Init) != (method.id == INIT)) {
-            return Err(Defect::new(format!("the kind `init` and the id {INIT} belong together")));
-        }
         if found
             .methods
             .iter()
-            .any(|method| method.payable && (method.kind != MethodKind::Mutator || method.id == UPGRADE))
+            .any(|method| (method.kind == MethodKind::Init) != (method.id == INIT))
         {
+            return Err(Defect::new(format!("the kind `init` and the id {INIT} belong together")));
+        }
+        if found.methods.iter().any(|method| {
+            method.payable && (method.kind != MethodKind::Mutator || method.id == UPGRADE)
+        }) {
             return Err(Defect::new("only a mutator that clients call can be payable"));
         }
-        let is_good = |name: &str| (1..=MAX_NAME_BYTES).contains(&name.len()) && name.bytes().all(|byte| byte >= b' ');
+        let is_good = |name: &str| {
+            (1..=MAX_NAME_BYTES).contains(&name.len()) && name.bytes().all(|byte| byte >= b' ')
+        };
         let fields = found.state.iter().map(|field| (&field.name, "a field"));
-        let bad = fields.chain(found.indexes().map(|index| (&index.name, "an index"))).find(|(name, _)| !is_good(name));
+        let bad = fields
+            .chain(found.indexes().map(|index| (&index.name, "an index")))
+            .find(|(name, _)| !is_good(name));
         match bad {
-            Some((name, of)) => {
-                Err(Defect::new(format!("\"{}\" cannot be {of}'s name", name.as_bytes().escape_ascii())))
-            }
+            Some((name, of)) => Err(Defect::new(format!(
+                "\"{}\" cannot be {of}'s name",
+                name.as_bytes().escape_ascii()
+            ))),
             None => Ok(found),
         }
     }
 
-    /// The most that an upgrade stores to list all fields and indexes: their names, separators, and 4 bytes for each length.
+    /// The most that an upgrade stores to list all fields and indexes: their names, separators, and
+    /// 4 bytes for each length.
     fn prefix_bytes(&self) -> usize {
         let of_field = |field: &Field| -> usize {
-            let indexes = field.indexes.iter().flat_map(|index| [field.name.len(), index.name.len(), 7]);
+            let indexes =
+                field.indexes.iter().flat_map(|index| [field.name.len(), index.name.len(), 7]);
             indexes.chain([field.name.len(), 5]).sum()
         };
         self.state.iter().map(of_field).sum()
@@ -237,7 +265,9 @@ impl Description {
         for Event { name, .. } in &self.events {
             let is_word = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
             if !is_word || !(1..=MAX_NAME_BYTES).contains(&name.len()) {
-                let text = format!("the name of an event has 1 to {MAX_NAME_BYTES} ASCII letters, digits and `_`");
+                let text = format!(
+                    "the name of an event has 1 to {MAX_NAME_BYTES} ASCII letters, digits and `_`"
+                );
                 return Err(Defect::new(text));
             }
             if !names.insert(name) {
@@ -251,7 +281,8 @@ impl Description {
     fn types(&self) -> impl Iterator<Item = &Type> {
         let stored = self.state.iter().flat_map(|field| field.key.iter().chain([&field.of]));
         let stored = stored.chain(self.indexes().map(|index| &index.key));
-        let arguments = self.methods.iter().flat_map(|method| &method.arguments).map(|argument| &argument.of);
+        let arguments =
+            self.methods.iter().flat_map(|method| &method.arguments).map(|argument| &argument.of);
         let answers = self.methods.iter().map(|method| &method.returns);
         stored.chain(arguments).chain(answers).chain(self.events.iter().map(|event| &event.of))
     }
@@ -306,7 +337,9 @@ mod tests {
     use super::*;
 
     fn with_events(events: &[(&str, &str)]) -> Result<Description, String> {
-        let event = |(name, of): &(&str, &str)| format!(r#"{{"name": "{name}", "text": "", "type": {of}}}"#);
+        let event = |(name, of): &(&str, &str)| {
+            format!(r#"{{"name": "{name}", "text": "", "type": {of}}}"#)
+        };
         let events = events.iter().map(event).collect::<Vec<_>>().join(",");
         Description::read(&format!(
             r#"{{"abi": 1, "name": "", "text": "", "state": [], "methods": [], "events": [{events}]}}"#
@@ -316,26 +349,38 @@ mod tests {
     #[test]
     fn a_later_interface_is_named_whatever_its_fields_are() {
         for fields in [r#""name": "", "text": "", "state": [], "methods": []"#, r#""novel": 1"#] {
-            assert!(Description::read(&format!(r#"{{"abi": 2, {fields}}}"#)).unwrap_err().contains("interface 2"));
+            assert!(
+                Description::read(&format!(r#"{{"abi": 2, {fields}}}"#))
+                    .unwrap_err()
+                    .contains("interface 2")
+            );
         }
     }
 
     #[test]
     fn events_have_distinct_plain_names_and_bounded_types() {
         let (byte, long) = (r#""u8""#, "a".repeat(65));
-        assert!(with_events(&[("Rang_2", byte), (&long[1..], byte)]).unwrap().event("Rang_2").is_some());
+        assert!(
+            with_events(&[("Rang_2", byte), (&long[1..], byte)]).unwrap().event("Rang_2").is_some()
+        );
         for name in ["", "a b", "é", "\\\"", &long] {
-            assert!(with_events(&[(name, byte)]).unwrap_err().contains("the name of an event"), "{name}");
+            assert!(
+                with_events(&[(name, byte)]).unwrap_err().contains("the name of an event"),
+                "{name}"
+            );
         }
         assert!(with_events(&[("a", byte), ("a", byte)]).unwrap_err().contains("two events"));
-        let deep = format!("{}{byte}{}", r#"{"list":"#.repeat(NESTING_MAX), "}".repeat(NESTING_MAX));
+        let deep =
+            format!("{}{byte}{}", r#"{"list":"#.repeat(NESTING_MAX), "}".repeat(NESTING_MAX));
         assert!(with_events(&[("a", &deep)]).unwrap_err().contains("inside each other"));
     }
 
     #[test]
     fn malformed_and_huge_types_are_refused() {
         let nest = |of, _| {
-            format!(r#"{{"choice": "", "cases": [{{"name": "", "fields": [{{"name": "0", "type": {of}}}]}}]}}"#)
+            format!(
+                r#"{{"choice": "", "cases": [{{"name": "", "fields": [{{"name": "0", "type": {of}}}]}}]}}"#
+            )
         };
         for (of, words) in [
             ("{}", "a type is one of"),
@@ -353,7 +398,9 @@ mod tests {
 
     #[test]
     fn clients_of_both_versions_read_the_events_of_both() {
-        let record = |more: &str| format!(r#"{{"record": "M", "fields": [{{"name": "a", "type": "u8"}}{more}]}}"#);
+        let record = |more: &str| {
+            format!(r#"{{"record": "M", "fields": [{{"name": "a", "type": "u8"}}{more}]}}"#)
+        };
         let old = with_events(&[("rang", &record(""))]).unwrap();
         for (name, of, fits) in [
             ("rang", record(r#", {"name": "b", "type": {"option": "u8"}}"#), true),

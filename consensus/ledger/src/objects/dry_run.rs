@@ -1,4 +1,5 @@
-//! One call of a module on the state of a unit test, for `Local::dry_run` of the SDK. Request and reply are CBOR:
+//! One call of a module on the state of a unit test, for `Local::dry_run` of the SDK. Request and
+//! reply are CBOR:
 //!
 //! ```text
 //! request  [[object, owner, balance, [[key, value], …]], [caller, time in milliseconds, ordinal, method, arguments]]
@@ -28,25 +29,33 @@ type Request = (Object, ([u8; 32], u64, u64, u32, Vec<u8>));
 /// The module is refused, or the request is malformed. That the call fails is part of the reply.
 pub fn dry_run(module: &[u8], request: &[u8]) -> Outcome {
     let ((object, owner, balance, state), (caller, time_ms, ordinal, method, arguments)): Request =
-        ciborium::from_reader(request)
-            .map_err(|error| invalid_arguments(format!("this is no request of `Local::dry_run`: {error}")))?;
+        ciborium::from_reader(request).map_err(|error| {
+            invalid_arguments(format!("this is no request of `Local::dry_run`: {error}"))
+        })?;
     if arguments.len() > MAX_ARGUMENT_BYTES {
-        return Err(invalid_arguments(format!("arguments have at most {MAX_ARGUMENT_BYTES} bytes")));
+        return Err(invalid_arguments(format!(
+            "arguments have at most {MAX_ARGUMENT_BYTES} bytes"
+        )));
     }
-    let ([object, owner, caller], mut trial) = ([object, owner, caller].map(Address), Trial::default());
+    let ([object, owner, caller], mut trial) =
+        ([object, owner, caller].map(Address), Trial::default());
     let program = trial.publish(module)?;
     let (mut live, instance) = (trial.live, Instance::new(program, owner));
-    let entries = state.into_iter().map(|(key, value)| (full_key(&object, &key).into(), Some(value.into())));
+    let entries =
+        state.into_iter().map(|(key, value)| (full_key(&object, &key).into(), Some(value.into())));
     let mut changes: Changes = entries.collect();
     changes.insert(instance_key(&live.registry, &object).into(), Some(instance.to_bytes().into()));
     live.apply(changes);
     live.queues(&mut Done::default()).count(&object, |counters| counters.balance = Amount(balance));
 
-    let is_query = describe(module)?.method(method).is_some_and(|method| method.kind == MethodKind::Getter);
-    let (time_us, seed) = (time_ms.saturating_mul(1_000), if is_query { Digest::ZERO } else { program });
+    let is_query =
+        describe(module)?.method(method).is_some_and(|method| method.kind == MethodKind::Getter);
+    let (time_us, seed) =
+        (time_ms.saturating_mul(1_000), if is_query { Digest::ZERO } else { program });
     let context = Context { object, caller, ordinal, time_us, seed, ..Context::default() };
     let call = Call { is_query, ..Call::new(context, &live.states, MAX_FUEL) };
     let Called { outcome, fuel, .. } = live.call(call, method, &arguments);
-    let failure = outcome.as_ref().err().map(|failure| (failure.word().to_owned(), failure.text.clone()));
+    let failure =
+        outcome.as_ref().err().map(|failure| (failure.word().to_owned(), failure.text.clone()));
     answer(&(fuel, Value::Bytes(outcome.unwrap_or_default()), failure))
 }

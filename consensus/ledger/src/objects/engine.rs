@@ -1,10 +1,13 @@
-//! Compiles WebAssembly modules and runs them as programs. `host.rs` has the functions that they import.
+//! Compiles WebAssembly modules and runs them as programs. `host.rs` has the functions that they
+//! import.
 //!
-//! A module exports `memory` and `call(method, length) -> i32`, which returns 0 for an answer and 1 for a refusal. Every call gets a new
-//! or reset instance (`sandbox.rs`), so nothing is left over for the next one.
+//! A module exports `memory` and `call(method, length) -> i32`, which returns 0 for an answer and 1
+//! for a refusal. Every call gets a new or reset instance (`sandbox.rs`), so nothing is left over
+//! for the next one.
 //!
-//! Fuel, limits and the engine's exact version are part of the network's rules, because a call must fail in the same way on every replica.
-//! For the same reason, an outcome never depends on the machine:
+//! Fuel, limits and the engine's exact version are part of the network's rules, because a call must
+//! fail in the same way on every replica. For the same reason, an outcome never depends on the
+//! machine:
 //!
 //! | what happens | result |
 //! | --- | --- |
@@ -27,7 +30,9 @@ use std::fmt;
 use std::mem::take;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use wasmi::errors::ErrorKind;
-use wasmi::{CompilationMode, Config, CustomFuelCosts, Engine, Error, Linker, OperatorCost, Store, TrapCode};
+use wasmi::{
+    CompilationMode, Config, CustomFuelCosts, Engine, Error, Linker, OperatorCost, Store, TrapCode,
+};
 
 /// Functions that may be active at once, and the bytes of their locals and operands.
 const DEPTH_MAX: usize = 512;
@@ -41,9 +46,11 @@ const _: () = assert!(PAGE_FUEL * BYTES_PER_FUEL as u64 == 64 << 10);
 /// Decoding a byte of a refusal costs as much as moving so many.
 const REFUSAL_WEIGHT: usize = 8;
 
-/// A module whose only function is invalid. The engine keeps its compiler's buffers for the next function, unless that one fails. They can
-/// be several times as large as the code, so compiling this last frees them.
-const INVALID: &[u8] = b"\0asm\x01\0\0\0\x01\x04\x01\x60\0\0\x03\x02\x01\0\x0a\x05\x01\x03\0\x1a\x0b";
+/// A module whose only function is invalid. The engine keeps its compiler's buffers for the next
+/// function, unless that one fails. They can be several times as large as the code, so compiling
+/// this last frees them.
+const INVALID: &[u8] =
+    b"\0asm\x01\0\0\0\x01\x04\x01\x60\0\0\x03\x02\x01\0\x0a\x05\x01\x03\0\x1a\x0b";
 
 /// How the engine's errors and panics say that an allocation has failed.
 const NO_MEMORY: &str = "out of system memory";
@@ -65,7 +72,8 @@ impl fmt::Debug for Module {
     }
 }
 
-/// An engine with the functions that modules import. Each module has its own: an engine keeps the code of all its modules until it ends.
+/// An engine with the functions that modules import. Each module has its own: an engine keeps the
+/// code of all its modules until it ends.
 fn linker() -> Linker<Run> {
     let mut config = Config::default();
     // The other two prices are for compiling during a call.
@@ -92,8 +100,8 @@ fn linker() -> Linker<Run> {
     host::functions(&Engine::new(&config)).expect("no function is defined twice")
 }
 
-/// The instructions whose price is not the engine's own, which is 1 for nearly all. Each price is for the worst case, which
-/// `scripts/fuzz programs` measures.
+/// The instructions whose price is not the engine's own, which is 1 for nearly all. Each price is
+/// for the worst case, which `scripts/fuzz programs` measures.
 fn instruction_fuel() -> OperatorCost {
     let mut cost = OperatorCost::default();
     macro_rules! prices {
@@ -105,7 +113,8 @@ fn instruction_fuel() -> OperatorCost {
         2: loop_ i64_const f32_const f64_const;
         3: local_tee select typed_select;
         8: call;
-        // These need no other instruction to bring an operand, and in a random order the processor mispredicts each of them.
+        // These need no other instruction to bring an operand, and in a random order the processor
+        // mispredicts each of them.
         2: global_get global_set if_ i32_eqz i64_eqz i32_clz i32_ctz i32_popcnt i64_clz i64_ctz i64_popcnt i32_wrap_i64 i64_extend_i32_s
             i32_extend8_s i32_extend16_s i64_extend8_s i64_extend16_s i64_extend32_s ref_is_null
             f32_abs f32_neg f64_abs f64_neg i32_reinterpret_f32 i64_reinterpret_f64 f32_reinterpret_i32 f64_reinterpret_i64
@@ -133,7 +142,8 @@ impl Module {
     /// Checks a module's structure and compiles it. Cost: some 40 µs a kilobyte.
     pub(super) fn new(bytes: &[u8]) -> Result<Module, Defect> {
         let Structure { description, start_fuel, prevents_reset, .. } = Structure::check(bytes)?;
-        let text = description.ok_or_else(|| Defect::new("the module has no `#[shared_object]`"))?;
+        let text =
+            description.ok_or_else(|| Defect::new("the module has no `#[shared_object]`"))?;
         let text = str::from_utf8(text).map_err(|_| Defect::new("the description is not UTF-8"))?;
         let description = Description::parse(text)?;
         let linker = linker();
@@ -161,7 +171,8 @@ impl Module {
         let mut is_exhausted = false;
         let started = guarded(|| self.start(&mut is_exhausted));
         stop_if(is_exhausted);
-        let text = "the module does not start. It must export `memory` and `call`, and import only host functions";
+        let text = "the module does not start. It must export `memory` and `call`, and import \
+                    only host functions";
         started?.map(|_| ()).map_err(|error| Defect::found(text, error))
     }
 
@@ -175,7 +186,8 @@ impl Module {
     }
 }
 
-/// Lets the engine work on a module that nobody has vouched for. All replicas get the same modules, so a panic would stop them all.
+/// Lets the engine work on a module that nobody has vouched for. All replicas get the same modules,
+/// so a panic would stop them all.
 fn guarded<T>(act: impl FnOnce() -> T) -> Result<T, Defect> {
     catch_unwind(AssertUnwindSafe(act)).map_err(|panic| {
         if panic.downcast_ref::<String>().is_some_and(|text| text.ends_with(NO_MEMORY)) {
@@ -185,7 +197,8 @@ fn guarded<T>(act: impl FnOnce() -> T) -> Result<T, Defect> {
     })
 }
 
-/// Stops the replica if an allocation has failed. The others may have had the memory, so it must not record a failure.
+/// Stops the replica if an allocation has failed. The others may have had the memory, so it must
+/// not record a failure.
 fn stop_if(is_exhausted: bool) {
     assert!(!is_exhausted, "this machine has no memory left for a program");
 }
@@ -201,7 +214,9 @@ fn checked(bytes: &[u8]) -> Result<Module, Defect> {
 /// # Errors
 /// Why the module is refused, or why the call has failed.
 pub fn call_once(module: &[u8], method: u32, arguments: &[u8]) -> Outcome {
-    Call::new(Context::default(), &States::new(), MAX_FUEL).run(&checked(module)?, method, arguments).outcome
+    Call::new(Context::default(), &States::new(), MAX_FUEL)
+        .run(&checked(module)?, method, arguments)
+        .outcome
 }
 
 /// What a module offers.
@@ -216,10 +231,14 @@ impl Program for Module {
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
         call.pay(self.start_fuel, 0)?;
         let mut is_exhausted = false;
-        let sandbox = Sandbox::spare(self.linker.engine()).map_or_else(|| self.start(&mut is_exhausted), Ok);
+        let sandbox =
+            Sandbox::spare(self.linker.engine()).map_or_else(|| self.start(&mut is_exhausted), Ok);
         stop_if(is_exhausted);
         let mut sandbox = sandbox.map_err(why).inspect_err(|_| call.set_fuel(0))?;
-        let result = sandbox.enter(Run { call: take(call), arguments: arguments.to_vec(), ..Run::default() }, method);
+        let result = sandbox.enter(
+            Run { call: take(call), arguments: arguments.to_vec(), ..Run::default() },
+            method,
+        );
         let left = sandbox.store.get_fuel().unwrap_or_default();
         let Run { call: back, answer, limiter, .. } = take(sandbox.store.data_mut());
         stop_if(limiter.is_exhausted);
@@ -231,13 +250,14 @@ impl Program for Module {
         call.set_fuel(left);
         match result {
             Ok(0) => Ok(answer),
-            Ok(_) => {
-                call.pay(0, answer.len().saturating_mul(REFUSAL_WEIGHT)).and_then(|()| Err(refusal(method, &answer)))
-            }
+            Ok(_) => call
+                .pay(0, answer.len().saturating_mul(REFUSAL_WEIGHT))
+                .and_then(|()| Err(refusal(method, &answer))),
             Err(error) => {
                 let failure = why(error);
                 if failure.cause == Cause::OutOfFuel {
-                    // The engine pays for several instructions at once, and may stop before it has nothing left.
+                    // The engine pays for several instructions at once, and may stop before it has
+                    // nothing left.
                     call.set_fuel(0);
                 }
                 Err(failure)
@@ -258,7 +278,11 @@ impl Program for Module {
     }
 
     fn receiver(&self) -> Option<u32> {
-        self.description.methods.iter().find(|method| method.kind == MethodKind::Receiver).map(|method| method.id)
+        self.description
+            .methods
+            .iter()
+            .find(|method| method.kind == MethodKind::Receiver)
+            .map(|method| method.id)
     }
 }
 
@@ -285,12 +309,16 @@ fn why(error: Error) -> Failure {
         Some(TrapCode::MemoryOutOfBounds) => {
             "memory out of bounds; most often too deep a recursion: the stack has 64 KiB"
         }
-        Some(TrapCode::UnreachableCodeReached) => "the program has reached an `unreachable` instruction",
-        Some(TrapCode::IntegerDivisionByZero) => "division by zero",
-        Some(TrapCode::IntegerOverflow | TrapCode::BadConversionToInteger) => "the result does not fit an integer",
-        Some(TrapCode::TableOutOfBounds | TrapCode::IndirectCallToNull | TrapCode::BadSignature) => {
-            "the table has no such function"
+        Some(TrapCode::UnreachableCodeReached) => {
+            "the program has reached an `unreachable` instruction"
         }
+        Some(TrapCode::IntegerDivisionByZero) => "division by zero",
+        Some(TrapCode::IntegerOverflow | TrapCode::BadConversionToInteger) => {
+            "the result does not fit an integer"
+        }
+        Some(
+            TrapCode::TableOutOfBounds | TrapCode::IndirectCallToNull | TrapCode::BadSignature,
+        ) => "the table has no such function",
         _ => "the engine has stopped the program",
     };
     failure(Cause::Trapped, text)

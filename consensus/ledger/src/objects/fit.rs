@@ -1,7 +1,9 @@
-//! Whether a new version of a program fits the old one: it must read the stored data, and old clients' calls must keep their meaning.
+//! Whether a new version of a program fits the old one: it must read the stored data, and old
+//! clients' calls must keep their meaning.
 //!
-//! Data has no names in its byte form, only places. So a name that moves to another place is refused, although all types may still fit. A name
-//! that merely changes is harmless for arguments and methods, and gets a remark.
+//! Data has no names in its byte form, only places. So a name that moves to another place is
+//! refused, although all types may still fit. A name that merely changes is harmless for arguments
+//! and methods, and gets a remark.
 
 use super::data_type::{Case, Named, Plain, Type};
 use super::description::{Description, Event, Field, FieldKind, Method, MethodKind, UPGRADE};
@@ -12,7 +14,8 @@ use std::collections::{BTreeMap, BTreeSet};
 enum Reader {
     /// The new program reads stored data and arguments. It would lose fields that it does not know.
     NewProgram,
-    /// An old client reads answers and events. Clients ignore unknown fields at the end of a struct, and have a case for unknown variants.
+    /// An old client reads answers and events. Clients ignore unknown fields at the end of a
+    /// struct, and have a case for unknown variants.
     OldClient,
     /// A new client reads events from before the upgrade.
     NewClient,
@@ -29,7 +32,8 @@ impl Reader {
 enum Misfit {
     /// The way out depends on where the change is.
     Change(String),
-    /// A type has new members before old ones. Moving them mends all its uses, so the text names none.
+    /// A type has new members before old ones. Moving them mends all its uses, so the text names
+    /// none.
     Insertion(String),
 }
 
@@ -41,33 +45,56 @@ impl Misfit {
 }
 
 impl Description {
-    /// What prevents this version from following `old`, each with a way that works; nothing if it fits.
+    /// What prevents this version from following `old`, each with a way that works; nothing if it
+    /// fits.
     #[must_use]
     pub fn against(&self, old: &Description) -> Vec<String> {
         let fields = old.state.iter().filter_map(|was| {
             let change = field_misfit(was, self.state.iter().find(|now| now.name == was.name)?)?;
             let name = &was.name;
-            let advice = format!("give the object's field `{name}` a new name, and convert its data in `upgrade`");
-            Some(change.within(|change| format!("field `{name}`: {change}. To make this change, {advice}")))
+            let advice = format!(
+                "give the object's field `{name}` a new name, and convert its data in `upgrade`"
+            );
+            Some(change.within(|change| {
+                format!("field `{name}`: {change}. To make this change, {advice}")
+            }))
         });
-        let old_ids: BTreeMap<&str, u32> = old.methods.iter().map(|was| (was.name.as_str(), was.id)).collect();
-        let methods = old.methods.iter().filter(|was| was.id != UPGRADE && was.kind != MethodKind::Init).filter_map(|was| {
-            let (id, now) = (was.id, self.method(was.id)?);
-            if let Some(other) = old_ids.get(now.name.as_str()).filter(|_| now.name != was.name) {
-                return Some(Misfit::Change(format!(
-                    "method `{}` has moved from id {other} to id {id}, which old clients call for `{}`: give it its old id or an unused one",
-                    now.name, was.name
-                )));
-            }
-            let change = method_misfit(was, now)?;
-            Some(change.within(|change| format!("method {id} `{}`: {change}. To make this change, give it a new id", now.name)))
-        });
+        let old_ids: BTreeMap<&str, u32> =
+            old.methods.iter().map(|was| (was.name.as_str(), was.id)).collect();
+        let methods = old
+            .methods
+            .iter()
+            .filter(|was| was.id != UPGRADE && was.kind != MethodKind::Init)
+            .filter_map(|was| {
+                let (id, now) = (was.id, self.method(was.id)?);
+                if let Some(other) = old_ids.get(now.name.as_str()).filter(|_| now.name != was.name)
+                {
+                    return Some(Misfit::Change(format!(
+                        "method `{}` has moved from id {other} to id {id}, which old clients call \
+                         for `{}`: give it its old id or an unused one",
+                        now.name, was.name
+                    )));
+                }
+                let change = method_misfit(was, now)?;
+                Some(change.within(|change| {
+                    format!(
+                        "method {id} `{}`: {change}. To make this change, give it a new id",
+                        now.name
+                    )
+                }))
+            });
         let events = old.events.iter().filter_map(|was| {
             let Event { name, of, .. } = self.event(&was.name)?;
-            let change = misfit(&was.of, of, Reader::OldClient).or_else(|| misfit(&was.of, of, Reader::NewClient))?;
-            Some(change.within(|change| format!("event `{name}`: {change}. To make this change, give it a new name")))
+            let change = misfit(&was.of, of, Reader::OldClient)
+                .or_else(|| misfit(&was.of, of, Reader::NewClient))?;
+            Some(change.within(|change| {
+                format!("event `{name}`: {change}. To make this change, give it a new name")
+            }))
         });
-        let texts = fields.chain(methods).chain(events).map(|(Misfit::Change(text) | Misfit::Insertion(text))| text);
+        let texts = fields
+            .chain(methods)
+            .chain(events)
+            .map(|(Misfit::Change(text) | Misfit::Insertion(text))| text);
         let mut seen = BTreeSet::new();
         texts.filter(|text| seen.insert(text.clone())).collect()
     }
@@ -79,14 +106,25 @@ impl Description {
         for was in old.methods.iter().filter(|was| was.is_listed()) {
             let method = format!("Method {} `{}`", was.id, was.name);
             let Some(now) = self.method(was.id) else {
-                remarks.push(format!("{method} is removed, so old clients' calls of it fail. Never use its id again."));
+                remarks.push(format!(
+                    "{method} is removed, so old clients' calls of it fail. Never use its id \
+                     again."
+                ));
                 continue;
             };
             if now.name != was.name {
-                remarks.push(format!("{method} is renamed to `{}`. Old clients still call it.", now.name));
+                remarks.push(format!(
+                    "{method} is renamed to `{}`. Old clients still call it.",
+                    now.name
+                ));
             }
-            for (was, now) in was.arguments.iter().zip(&now.arguments).filter(|(was, now)| was.name != now.name) {
-                remarks.push(format!("{method}: what old clients pass as `{}` arrives as `{}`.", was.name, now.name));
+            for (was, now) in
+                was.arguments.iter().zip(&now.arguments).filter(|(was, now)| was.name != now.name)
+            {
+                remarks.push(format!(
+                    "{method}: what old clients pass as `{}` arrives as `{}`.",
+                    was.name, now.name
+                ));
             }
         }
         let gone = old.events.iter().filter(|was| self.event(&was.name).is_none());
@@ -141,7 +179,10 @@ fn method_misfit(old: &Method, new: &Method) -> Option<Misfit> {
         )
     });
     argument.or_else(|| {
-        Some(misfit(&old.returns, &new.returns, Reader::OldClient)?.within(|change| format!("in its answer, {change}")))
+        Some(
+            misfit(&old.returns, &new.returns, Reader::OldClient)?
+                .within(|change| format!("in its answer, {change}")),
+        )
     })
 }
 
@@ -149,7 +190,11 @@ fn method_misfit(old: &Method, new: &Method) -> Option<Misfit> {
 fn misfit(old: &Type, new: &Type, reader: Reader) -> Option<Misfit> {
     let is_old_client = reader == Reader::OldClient;
     match (old, new) {
-        (Type::Plain(_) | Type::Bytes { .. }, _) if old == new || is_wider(reader.order(old, new)) => None,
+        (Type::Plain(_) | Type::Bytes { .. }, _)
+            if old == new || is_wider(reader.order(old, new)) =>
+        {
+            None
+        }
         (Type::Option { option: was }, Type::Option { option: now }) => misfit(was, now, reader),
         (Type::Option { option: was }, _) if is_old_client => misfit(was, new, reader),
         (_, Type::Option { option: now }) if !is_old_client => misfit(old, now, reader),
@@ -169,48 +214,73 @@ fn misfit(old: &Type, new: &Type, reader: Reader) -> Option<Misfit> {
         (Type::Choice { cases: was, .. }, Type::Choice { choice, cases: now }) => {
             choice_misfit(choice, was, now, reader)
         }
-        _ if is_old_client => Some(Misfit::Change(format!("{old} has become {new}, which old clients cannot read"))),
+        _ if is_old_client => {
+            Some(Misfit::Change(format!("{old} has become {new}, which old clients cannot read")))
+        }
         _ => Some(Misfit::Change(format!("{old} has become {new}"))),
     }
 }
 
 fn choice_misfit(choice: &str, old: &[Case], new: &[Case], reader: Reader) -> Option<Misfit> {
-    let [was, now] = [old, new].map(|cases| cases.iter().map(|case| case.name.as_str()).collect::<Vec<_>>());
+    let [was, now] =
+        [old, new].map(|cases| cases.iter().map(|case| case.name.as_str()).collect::<Vec<_>>());
     if !(now.starts_with(&was) || reader == Reader::OldClient && was.starts_with(&now)) {
         let change = difference(&was, &now)?;
-        let text = format!("enum `{choice}`: variant {change}, but variants must keep their names and places");
+        let text = format!(
+            "enum `{choice}`: variant {change}, but variants must keep their names and places"
+        );
         return Some(match inserted(&was, &now) {
-            Some(added) => Misfit::Insertion(format!("{text}: move `{added}` to the end of `{choice}`")),
+            Some(added) => {
+                Misfit::Insertion(format!("{text}: move `{added}` to the end of `{choice}`"))
+            }
             None => Misfit::Change(text),
         });
     }
     old.iter().zip(new).find_map(|(was, now)| {
-        fields_misfit(format_args!("variant `{choice}::{}`", now.name), &was.fields, &now.fields, reader)
+        fields_misfit(
+            format_args!("variant `{choice}::{}`", now.name),
+            &was.fields,
+            &now.fields,
+            reader,
+        )
     })
 }
 
 /// `whole` names the struct or the variant.
-fn fields_misfit(whole: std::fmt::Arguments<'_>, old: &[Named], new: &[Named], reader: Reader) -> Option<Misfit> {
+fn fields_misfit(
+    whole: std::fmt::Arguments<'_>,
+    old: &[Named],
+    new: &[Named],
+    reader: Reader,
+) -> Option<Misfit> {
     let (reads, writes) = reader.order(old, new);
     let is_optional = |field: &Named| matches!(field.of, Type::Option { .. });
-    let missing = reads.get(writes.len()..).map(|rest| rest.iter().find(|field| !is_optional(field)));
+    let missing =
+        reads.get(writes.len()..).map(|rest| rest.iter().find(|field| !is_optional(field)));
     let is_renamed = old.iter().zip(new).any(|(was, now)| was.name != now.name);
     if is_renamed || (missing.is_none() && reader == Reader::NewProgram) {
         let change = difference(&names(old), &names(new))?;
         let text = format!("{whole}: field {change}, but fields must keep their names and places");
         return Some(match inserted(&names(old), &names(new)) {
-            Some(added) => Misfit::Insertion(format!("{text}: move `{added}` to the end, as an `Option`")),
+            Some(added) => {
+                Misfit::Insertion(format!("{text}: move `{added}` to the end, as an `Option`"))
+            }
             None => Misfit::Change(text),
         });
     }
     if let Some(Some(Named { name, .. })) = missing {
         return Some(Misfit::Change(match reader {
-            Reader::OldClient => format!("{whole}: field `{name}` is removed, but old clients need it"),
+            Reader::OldClient => {
+                format!("{whole}: field `{name}` is removed, but old clients need it")
+            }
             _ => format!("{whole}: field `{name}` is new, so it must be an `Option`"),
         }));
     }
     old.iter().zip(new).find_map(|(was, now)| {
-        Some(misfit(&was.of, &now.of, reader)?.within(|change| format!("field `{}` of {whole}: {change}", now.name)))
+        Some(
+            misfit(&was.of, &now.of, reader)?
+                .within(|change| format!("field `{}` of {whole}: {change}", now.name)),
+        )
     })
 }
 
@@ -221,7 +291,8 @@ fn names(list: &[Named]) -> Vec<&str> {
 /// The new names, if all old ones are still there and in their order.
 fn inserted(old: &[&str], new: &[&str]) -> Option<String> {
     let mut kept = old.iter().copied().peekable();
-    let added: Vec<&str> = new.iter().copied().filter(|name| kept.next_if(|was| was == name).is_none()).collect();
+    let added: Vec<&str> =
+        new.iter().copied().filter(|name| kept.next_if(|was| was == name).is_none()).collect();
     kept.next().is_none().then(|| added.join("`, `"))
 }
 
@@ -229,7 +300,8 @@ fn inserted(old: &[&str], new: &[&str]) -> Option<String> {
 fn moved<'a>(old: &[&'a str], new: &[&str]) -> Option<(&'a str, usize, usize)> {
     let places: BTreeMap<&str, usize> = new.iter().copied().zip(1..).collect();
     // Several arguments can be `_`.
-    let mut changed = old.iter().zip(new).zip(1..).filter(|((was, now), _)| was != now && **was != "_");
+    let mut changed =
+        old.iter().zip(new).zip(1..).filter(|((was, now), _)| was != now && **was != "_");
     changed.find_map(|((was, _), from)| Some((*was, from, *places.get(was)?)))
 }
 
@@ -261,7 +333,8 @@ fn is_wider(types: (&Type, &Type)) -> bool {
     }
 }
 
-/// Whether the reader's list, set or array demands no more of its items than the writer's: neither a length nor that they differ.
+/// Whether the reader's list, set or array demands no more of its items than the writer's: neither
+/// a length nor that they differ.
 fn takes_items(types: (&Type, &Type)) -> bool {
     match types {
         (Type::List { .. }, _) | (Type::Set { .. }, Type::Set { .. }) => true,
@@ -278,7 +351,10 @@ mod tests {
     /// `a b:u16 c?`: the type is `u8` unless it is named, and `?` makes it an option.
     fn named(list: &str) -> Vec<Value> {
         let one = |word: &str| {
-            let (name, of) = word.trim_end_matches('?').split_once(':').unwrap_or((word.trim_end_matches('?'), "u8"));
+            let (name, of) = word
+                .trim_end_matches('?')
+                .split_once(':')
+                .unwrap_or((word.trim_end_matches('?'), "u8"));
             json!({ "name": name, "type": if word.ends_with('?') { json!({ "option": of }) } else { json!(of) } })
         };
         list.split_whitespace().map(one).collect()
@@ -301,7 +377,8 @@ mod tests {
     }
 
     fn program(part: &str, items: &[Value]) -> Description {
-        let mut program = json!({ "abi": 1, "name": "App", "text": "", "state": [], "methods": [] });
+        let mut program =
+            json!({ "abi": 1, "name": "App", "text": "", "state": [], "methods": [] });
         program[part] = items.into();
         Description::read(&program.to_string()).unwrap()
     }
@@ -309,21 +386,35 @@ mod tests {
     /// An empty `words` means that the change fits.
     fn check(old: &Description, new: &Description, words: &str) {
         let found = new.against(old).join("; ");
-        assert!(found.contains(words) && found.is_empty() == words.is_empty(), "{found:?} instead of {words:?}");
+        assert!(
+            found.contains(words) && found.is_empty() == words.is_empty(),
+            "{found:?} instead of {words:?}"
+        );
     }
 
     #[test]
     fn a_changed_type_fits_or_the_refusal_names_the_change() {
-        let stored = |of: &Value| program("state", &[json!({ "name": "x", "kind": "value", "type": of })]);
+        let stored =
+            |of: &Value| program("state", &[json!({ "name": "x", "kind": "value", "type": of })]);
         let answered = |of: &Value| program("methods", &[method(1, "get", "", of.clone())]);
         for (old, new, in_state, in_answer) in [
             (record("a b"), record("a b c?"), "", ""),
-            (record("a b"), record("a b c"), "struct `Post`: field `c` is new, so it must be an `Option`", ""),
+            (
+                record("a b"),
+                record("a b c"),
+                "struct `Post`: field `c` is new, so it must be an `Option`",
+                "",
+            ),
             (record("a b"), record("a b:u16"), "", "field `b` of struct `Post`: u8 has become u16"),
             (record("a b"), record("c? a b"), "field `c` is new", "field `c` is new"),
             (record("a b"), record("b a"), "`a` has moved from place 1 to 2", "`a` has moved"),
             (record("a b"), record("a c"), "`b` is renamed to `c`", "`b` is renamed to `c`"),
-            (record("a b"), record("a"), "`b` is removed", "`b` is removed, but old clients need it"),
+            (
+                record("a b"),
+                record("a"),
+                "`b` is removed",
+                "`b` is removed, but old clients need it",
+            ),
             (record("a b?"), record("a"), "`b` is removed", ""),
             (
                 choice("Open Closed"),
@@ -334,8 +425,18 @@ mod tests {
             (choice("Open Closed"), choice("Open Closed Paused"), "", ""),
             (choice("Open"), variant("a"), "", ""),
             (choice("Open Closed"), variant("a?"), "", ""),
-            (choice("Open Closed"), variant("a"), "variant `Status::Closed`: field `a` is new, so it must be", ""),
-            (variant("0"), variant("0:u16 1?"), "", "field `0` of variant `Status::Closed`: u8 has become u16"),
+            (
+                choice("Open Closed"),
+                variant("a"),
+                "variant `Status::Closed`: field `a` is new, so it must be",
+                "",
+            ),
+            (
+                variant("0"),
+                variant("0:u16 1?"),
+                "",
+                "field `0` of variant `Status::Closed`: u8 has become u16",
+            ),
             (variant("a b"), variant("b a"), "`a` has moved", "`a` has moved"),
             (variant("a"), choice("Open Closed"), "`a` is removed", "old clients need it"),
             (json!("u64"), json!("i128"), "", "has become"),
@@ -347,8 +448,18 @@ mod tests {
             (json!("bytes"), json!({ "list": "u8" }), "has become", "has become"),
             (json!({ "list": "u8" }), json!({ "set": "u8" }), "has become", ""),
             (json!({ "array": "i8", "len": 2 }), json!({ "list": "i8" }), "", "has become"),
-            (json!({ "array": "i8", "len": 2 }), json!({ "array": "i8", "len": 3 }), "has become", "has become"),
-            (json!({ "map": "i16", "key": "u8" }), json!({ "map": "i8", "key": "u16" }), "i16 has", "u8 has"),
+            (
+                json!({ "array": "i8", "len": 2 }),
+                json!({ "array": "i8", "len": 3 }),
+                "has become",
+                "has become",
+            ),
+            (
+                json!({ "map": "i16", "key": "u8" }),
+                json!({ "map": "i8", "key": "u16" }),
+                "i16 has",
+                "u8 has",
+            ),
             (choice("Open Closed"), choice("Closed Open"), "`Open` has moved", "`Open` has moved"),
             (choice("Open Closed"), choice("Open"), "`Closed` is removed", ""),
             (json!("u32"), json!("i64"), "", "u32 has become i64"),
@@ -365,34 +476,54 @@ mod tests {
     #[test]
     fn an_old_call_keeps_its_meaning() {
         let methods = |list: &[(u32, &str, &str)]| {
-            let each = list.iter().map(|(id, name, arguments)| method(*id, name, arguments, json!("unit")));
+            let each = list
+                .iter()
+                .map(|(id, name, arguments)| method(*id, name, arguments, json!("unit")));
             program("methods", &each.collect::<Vec<_>>())
         };
         let old = methods(&[(1, "give", "from to"), (2, "take", "from to")]);
         for (new, words) in [
-            (&[(1, "give", "to from")][..], "method 1 `give`: argument `from` has moved from place 1 to 2"),
+            (
+                &[(1, "give", "to from")][..],
+                "method 1 `give`: argument `from` has moved from place 1 to 2",
+            ),
             (&[(1, "give", "to giver")], "argument `from` is removed"),
             (&[(1, "give", "taker from")], "argument `taker` is new"),
-            (&[(1, "give", "from to note?")], "argument `note` is new, but old clients pass (from, to)"),
+            (
+                &[(1, "give", "from to note?")],
+                "argument `note` is new, but old clients pass (from, to)",
+            ),
             (&[(1, "give", "from to:bool")], "in argument `to`, u8 has become bool"),
-            (&[(2, "give", "from to"), (1, "take", "from to")], "`give` has moved from id 1 to id 2"),
+            (
+                &[(2, "give", "from to"), (1, "take", "from to")],
+                "`give` has moved from id 1 to id 2",
+            ),
             (&[(1, "give_old", "from to"), (3, "give", "to from")], ""),
             (&[(1, "give", "giver to:u16")], ""),
         ] {
             check(&old, &methods(new), words);
         }
         let remarks = methods(&[(1, "hand", "giver to")]).remarks(&old).join("\n");
-        for words in ["`give` is renamed to `hand`", "`from` arrives as `giver`", "`take` is removed"] {
+        for words in
+            ["`give` is renamed to `hand`", "`from` arrives as `giver`", "`take` is removed"]
+        {
             assert!(remarks.contains(words), "{remarks}");
         }
     }
 
     #[test]
     fn an_inserted_variant_is_reported_once() {
-        let version =
-            |cases| program("methods", &[method(1, "a", "", choice(cases)), method(2, "b", "", choice(cases))]);
+        let version = |cases| {
+            program(
+                "methods",
+                &[method(1, "a", "", choice(cases)), method(2, "b", "", choice(cases))],
+            )
+        };
         let found = version("Open Waiting Closed").against(&version("Open Closed"));
-        assert!(found.len() == 1 && found[0].ends_with("move `Waiting` to the end of `Status`"), "{found:?}");
+        assert!(
+            found.len() == 1 && found[0].ends_with("move `Waiting` to the end of `Status`"),
+            "{found:?}"
+        );
         check(&version("Open Closed"), &version("Waiting Open"), "give it a new id");
     }
 }

@@ -1,4 +1,5 @@
-//! Gas balances, and how much of one a call may spend (`docs/internals/protocol.md`, 9.9). Only networks with prices use them.
+//! Gas balances, and how much of one a call may spend (`docs/internals/protocol.md`, 9.9). Only
+//! networks with prices use them.
 //!
 //! A rate is a leaky bucket: what a caller has cost is a [`Debt`], which shrinks at the rate.
 //!
@@ -30,10 +31,15 @@ pub struct Gas {
 }
 
 impl Gas {
-    /// The same after a refill, of which half is kept from guests. A small refill does not lower what is kept, or a stranger could
-    /// unlock the whole balance with one. `None` if the balance would overflow.
+    /// The same after a refill, of which half is kept from guests. A small refill does not lower
+    /// what is kept, or a stranger could unlock the whole balance with one. `None` if the balance
+    /// would overflow.
     pub(super) fn refilled(self, gas: u64) -> Option<Gas> {
-        Some(Gas { balance: self.balance.checked_add(gas)?, kept: self.kept.min(self.balance).max(gas / 2), ..self })
+        Some(Gas {
+            balance: self.balance.checked_add(gas)?,
+            kept: self.kept.min(self.balance).max(gas / 2),
+            ..self
+        })
     }
 }
 
@@ -48,7 +54,8 @@ pub(super) struct Debt {
 impl Debt {
     /// What is left of it at a later time.
     fn at(self, rate: u64, time_us: u64) -> u64 {
-        let repaid = u128::from(time_us.saturating_sub(self.time_us)).saturating_mul(rate.into()) / 1_000_000;
+        let repaid = u128::from(time_us.saturating_sub(self.time_us)).saturating_mul(rate.into())
+            / 1_000_000;
         self.gas.saturating_sub(u64::try_from(repaid).unwrap_or(u64::MAX))
     }
 
@@ -78,9 +85,14 @@ pub(super) fn get(states: &States, holder: &Address) -> Gas {
 
 /// The object whose gas pays for `object`, with its record.
 ///
-/// An object that another has created uses the gas of its first ancestor, while both have the same owner and both or neither are sealed.
-/// Otherwise the owner of one could drain or starve the other.
-pub(super) fn sponsor(registry: &Address, states: &States, object: &Address) -> (Address, Option<Instance>) {
+/// An object that another has created uses the gas of its first ancestor, while both have the same
+/// owner and both or neither are sealed. Otherwise the owner of one could drain or starve the
+/// other.
+pub(super) fn sponsor(
+    registry: &Address,
+    states: &States,
+    object: &Address,
+) -> (Address, Option<Instance>) {
     sponsor_among(|object| records::instance(registry, states, object), object)
 }
 
@@ -117,19 +129,31 @@ impl Purse {
     }
 
     /// The purse from which `object` pays for work on behalf of `caller`.
-    pub(super) fn of(registry: &Address, states: &States, object: &Address, caller: &Address) -> Purse {
+    pub(super) fn of(
+        registry: &Address,
+        states: &States,
+        object: &Address,
+        caller: &Address,
+    ) -> Purse {
         let (holder, instance) = sponsor(registry, states, object);
-        if *caller == holder || instance.is_some_and(|instance| instance.owner == *caller && !instance.is_sealed) {
+        if *caller == holder
+            || instance.is_some_and(|instance| instance.owner == *caller && !instance.is_sealed)
+        {
             return Purse::own(holder);
         }
         let member = [object, &holder]
             .into_iter()
             .map(|named_by| member_key(named_by, caller))
             .find(|key| states.contains_key(key));
-        Purse { role: if member.is_some() { Role::Member } else { Role::Guest }, member, ..Purse::own(holder) }
+        Purse {
+            role: if member.is_some() { Role::Member } else { Role::Guest },
+            member,
+            ..Purse::own(holder)
+        }
     }
 
-    /// The same for a scheduled call or a reply. These may overdraw the rate further than new calls can, so no flood of those starves them.
+    /// The same for a scheduled call or a reply. These may overdraw the rate further than new calls
+    /// can, so no flood of those starves them.
     pub(super) fn for_follow_up(self) -> Purse {
         Purse { overdraft: 2 * CALL_GAS, ..self }
     }
@@ -139,14 +163,20 @@ impl Purse {
         let Gas { balance, kept, rates, guests } = get(states, &self.holder);
         match (self.role, &self.member) {
             (Role::Owner, _) => (balance, None),
-            (Role::Member, Some(key)) => (balance, Some((rates.member, size::value(states.get(key))))),
+            (Role::Member, Some(key)) => {
+                (balance, Some((rates.member, size::value(states.get(key)))))
+            }
             _ => (balance.saturating_sub(kept), Some((rates.guests, guests))),
         }
     }
 
     /// The most debt that a rate allows.
     fn debt_max(&self, rate: u64) -> u64 {
-        if rate == 0 { 0 } else { rate.saturating_mul(BURST_SECONDS).saturating_add(self.overdraft) }
+        if rate == 0 {
+            0
+        } else {
+            rate.saturating_mul(BURST_SECONDS).saturating_add(self.overdraft)
+        }
     }
 
     /// The most that a call may cost at a time, and what is short if it costs more.
@@ -154,10 +184,14 @@ impl Purse {
         let (balance, rate) = self.read(states);
         let empty = match self.role {
             Role::Owner if !self.holder.is_object() => Shortage::CallerEmpty,
-            Role::Guest if get(states, &self.holder).balance >= CALL_GAS => Shortage::KeptForMembers,
+            Role::Guest if get(states, &self.holder).balance >= CALL_GAS => {
+                Shortage::KeptForMembers
+            }
             _ => Shortage::ObjectEmpty,
         };
-        let Some((rate, debt)) = rate.filter(|_| !planted(Bug::IgnoreRates)) else { return (balance, empty) };
+        let Some((rate, debt)) = rate.filter(|_| !planted(Bug::IgnoreRates)) else {
+            return (balance, empty);
+        };
         let left = self.debt_max(rate).saturating_sub(debt.at(rate, time_us));
         match self.role {
             _ if rate == 0 => (0, Shortage::NotSponsored),
@@ -167,7 +201,8 @@ impl Purse {
         }
     }
 
-    /// From when on the allowance covers any call, microseconds. `None` if only more gas or another rate can make it do so.
+    /// From when on the allowance covers any call, microseconds. `None` if only more gas or another
+    /// rate can make it do so.
     pub(super) fn ready_us(&self, states: &States) -> Option<u64> {
         let (balance, rate) = self.read(states);
         let Some((rate, debt)) = rate else { return (balance >= CALL_GAS).then_some(0) };
@@ -175,18 +210,22 @@ impl Purse {
         Some(debt.shrunk_us(rate, highest))
     }
 
-    /// The changes that take `gas` from the purse, and what they take. That is less if the purse does not reach so far. A rate is no such
-    /// bound: it goes into debt, or a tiny one would make work cheap.
+    /// The changes that take `gas` from the purse, and what they take. That is less if the purse
+    /// does not reach so far. A rate is no such bound: it goes into debt, or a tiny one would make
+    /// work cheap.
     pub(super) fn spend(&self, states: &States, gas: u64, time_us: u64) -> (Changes, u64) {
         let (mut row, mut changes) = (get(states, &self.holder), Changes::new());
         let gas = gas.min(self.read(states).0);
         row.balance = row.balance.saturating_sub(gas);
-        let added = |debt: Debt, rate| Debt { gas: debt.at(rate, time_us).saturating_add(gas), time_us };
+        let added =
+            |debt: Debt, rate| Debt { gas: debt.at(rate, time_us).saturating_add(gas), time_us };
         if self.role == Role::Guest {
             row.guests = added(row.guests, row.rates.guests);
         }
         // The call may have dismissed its own caller.
-        if let Some((key, debt)) = self.member.as_ref().and_then(|key| Some((key, decode(states.get(key)?)?))) {
+        if let Some((key, debt)) =
+            self.member.as_ref().and_then(|key| Some((key, decode(states.get(key)?)?)))
+        {
             changes.insert(key.clone(), Some(added(debt, row.rates.member).to_bytes().into()));
         }
         changes.insert(gas_key(&self.holder), size::row(&row));
@@ -194,14 +233,21 @@ impl Purse {
     }
 }
 
-/// The rows that move the gas of a removed object to its creator or owner. Without an heir, its price stays with the registry.
+/// The rows that move the gas of a removed object to its creator or owner. Without an heir, its
+/// price stays with the registry.
 pub(super) fn hand_back(states: &States, object: &Address, heir: Option<&Address>) -> Changes {
     if !states.contains_key(&gas_key(object)) {
         return Changes::new();
     }
     let inherited = |heir| {
         let row = get(states, heir);
-        (gas_key(heir), size::row(&Gas { balance: row.balance.saturating_add(get(states, object).balance), ..row }))
+        (
+            gas_key(heir),
+            size::row(&Gas {
+                balance: row.balance.saturating_add(get(states, object).balance),
+                ..row
+            }),
+        )
     };
     heir.map(inherited).into_iter().chain([(gas_key(object), None)]).collect()
 }

@@ -1,7 +1,7 @@
 //! The host functions: everything that a WebAssembly module can import from the module `smt`.
 //!
-//! `docs/reference/host-functions.md` lists them with their parameters and prices. Each one only copies bytes from and to the module's memory,
-//! and leaves the work to a method of [`Call`].
+//! `docs/reference/host-functions.md` lists them with their parameters and prices. Each one only
+//! copies bytes from and to the module's memory, and leaves the work to a method of [`Call`].
 
 use super::bill::Expense;
 use super::built_in::answer;
@@ -10,7 +10,9 @@ use super::crypto::Scheme;
 use super::failure::{failure, refuse};
 use super::limiter::Limiter;
 use super::state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
-use smt_types::operation::{Cause, Failure, MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES, MAX_FAILURE_BYTES};
+use smt_types::operation::{
+    Cause, Failure, MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES, MAX_FAILURE_BYTES,
+};
 use smt_types::{Address, Amount};
 use std::fmt;
 use std::mem::take;
@@ -62,61 +64,104 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         .func_wrap("smt", "ordinal", number(|call| call.moment().ordinal))?
         .func_wrap("smt", "fuel", number(|call| call.fuel()))?
         .func_wrap("smt", "fee", number(|call| call.context.fee.0))?
-        .func_wrap("smt", "arguments", |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
-            with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0))?;
-            let bytes = take(&mut caller.data_mut().arguments);
-            put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
-        })?
-        .func_wrap("smt", "answer", |mut caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
-            with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
-            caller.data_mut().answer = get(&caller, at, length, MAX_ANSWER_BYTES)?;
-            Ok(())
-        })?
-        .func_wrap("smt", "read", |mut caller: Caller<'_, Run>, key: u32, length: u32, to: u32, room: u32| {
-            let key = get(&caller, key, length, MAX_KEY_BYTES)?;
-            let value = with(&mut caller, |call| call.read(&key))?;
-            put(&mut caller, to, room, value.as_deref())
-        })?
+        .func_wrap(
+            "smt",
+            "arguments",
+            |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
+                with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0))?;
+                let bytes = take(&mut caller.data_mut().arguments);
+                put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
+            },
+        )?
+        .func_wrap(
+            "smt",
+            "answer",
+            |mut caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
+                with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
+                caller.data_mut().answer = get(&caller, at, length, MAX_ANSWER_BYTES)?;
+                Ok(())
+            },
+        )?
+        .func_wrap(
+            "smt",
+            "read",
+            |mut caller: Caller<'_, Run>, key: u32, length: u32, to: u32, room: u32| {
+                let key = get(&caller, key, length, MAX_KEY_BYTES)?;
+                let value = with(&mut caller, |call| call.read(&key))?;
+                put(&mut caller, to, room, value.as_deref())
+            },
+        )?
         .func_wrap("smt", "next", search(Call::next))?
         .func_wrap("smt", "previous", search(Call::previous))?
-        .func_wrap("smt", "write", |mut caller: Caller<'_, Run>, key: u32, length: u32, at: u32, bytes: u32| {
-            let key = get(&caller, key, length, MAX_KEY_BYTES)?;
-            let value = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
-            with(&mut caller, |call| call.write(&key, Some(&value)))
-        })?
+        .func_wrap(
+            "smt",
+            "write",
+            |mut caller: Caller<'_, Run>, key: u32, length: u32, at: u32, bytes: u32| {
+                let key = get(&caller, key, length, MAX_KEY_BYTES)?;
+                let value = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
+                with(&mut caller, |call| call.write(&key, Some(&value)))
+            },
+        )?
         .func_wrap("smt", "remove", |mut caller: Caller<'_, Run>, key: u32, length: u32| {
             let key = get(&caller, key, length, MAX_KEY_BYTES)?;
             with(&mut caller, |call| call.write(&key, None))
         })?
-        .func_wrap("smt", "emit", |mut caller: Caller<'_, Run>, name: u32, length: u32, at: u32, bytes: u32| {
-            let name = text(&caller, name, length, MAX_KEY_BYTES)?;
-            let event = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
-            with(&mut caller, |call| call.emit(name, event))
-        })?
+        .func_wrap(
+            "smt",
+            "emit",
+            |mut caller: Caller<'_, Run>, name: u32, length: u32, at: u32, bytes: u32| {
+                let name = text(&caller, name, length, MAX_KEY_BYTES)?;
+                let event = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
+                with(&mut caller, |call| call.emit(name, event))
+            },
+        )?
         .func_wrap("smt", "log", |mut caller: Caller<'_, Run>, at: u32, length: u32| {
             with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
             let line = text(&caller, at, length, MAX_VALUE_BYTES)?;
             caller.data_mut().call.note(&line);
             Ok::<_, Error>(())
         })?
-        .func_wrap("smt", "panicked", |mut caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
-            with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
-            let text = text(&caller, at, length, MAX_VALUE_BYTES)?;
-            Err(stopped(failure(Cause::Panicked, text.lines().take(MAX_FAILURE_BYTES).collect::<Vec<_>>().join(" "))))
+        .func_wrap(
+            "smt",
+            "panicked",
+            |mut caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
+                with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
+                let text = text(&caller, at, length, MAX_VALUE_BYTES)?;
+                Err(stopped(failure(
+                    Cause::Panicked,
+                    text.lines().take(MAX_FAILURE_BYTES).collect::<Vec<_>>().join(" "),
+                )))
+            },
+        )?
+        .func_wrap("smt", "balance", |mut caller: Caller<'_, Run>| {
+            with(&mut caller, |call| Ok(call.balance()?.0))
         })?
-        .func_wrap("smt", "balance", |mut caller: Caller<'_, Run>| with(&mut caller, |call| Ok(call.balance()?.0)))?
-        .func_wrap("smt", "pay", |mut caller: Caller<'_, Run>, payee: u32, amount: u64, at: u32, length: u32| {
-            let (payee, memo) = (address(&caller, payee)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
-            with(&mut caller, |call| call.transfer(payee, Amount(amount), memo))
-        })?
-        .func_wrap("smt", "send", |mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32| {
-            let (object, arguments) = (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
-            with(&mut caller, |call| call.message(object, method, &arguments))
-        })?
-        .func_wrap("smt", "then", |mut caller: Caller<'_, Run>, method: u32, at: u32, length: u32| {
-            let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
-            with(&mut caller, |call| call.then(method, arguments))
-        })?
+        .func_wrap(
+            "smt",
+            "pay",
+            |mut caller: Caller<'_, Run>, payee: u32, amount: u64, at: u32, length: u32| {
+                let (payee, memo) =
+                    (address(&caller, payee)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
+                with(&mut caller, |call| call.transfer(payee, Amount(amount), memo))
+            },
+        )?
+        .func_wrap(
+            "smt",
+            "send",
+            |mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32| {
+                let (object, arguments) =
+                    (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
+                with(&mut caller, |call| call.message(object, method, &arguments))
+            },
+        )?
+        .func_wrap(
+            "smt",
+            "then",
+            |mut caller: Caller<'_, Run>, method: u32, at: u32, length: u32| {
+                let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
+                with(&mut caller, |call| call.then(method, arguments))
+            },
+        )?
         .func_wrap("smt", "declare_gas", |mut caller: Caller<'_, Run>, gas: u64| {
             with(&mut caller, |call| call.declare_gas(gas))
         })?
@@ -126,7 +171,9 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             with(&mut caller, |call| call.name_member(&member, is_member != 0))
         })?
         .func_wrap("smt", "amount", number(|call| call.context.amount.0))?
-        .func_wrap("smt", "destroy", |mut caller: Caller<'_, Run>| with(&mut caller, Call::destroy))?
+        .func_wrap("smt", "destroy", |mut caller: Caller<'_, Run>| {
+            with(&mut caller, Call::destroy)
+        })?
         .func_wrap("smt", "sha256", sha256)?
         .func_wrap("smt", "ed25519_verify", verify_signature(Scheme::Ed25519))?
         .func_wrap("smt", "p256_verify", verify_signature(Scheme::P256))?
@@ -155,11 +202,20 @@ fn search(
     }
 }
 
-fn invoke(mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32) -> Result<u32, Error> {
-    let (object, arguments) = (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
+fn invoke(
+    mut caller: Caller<'_, Run>,
+    object: u32,
+    method: u32,
+    at: u32,
+    length: u32,
+) -> Result<u32, Error> {
+    let (object, arguments) =
+        (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
     let result = match with(&mut caller, |call| call.invoke(object, method, &arguments))? {
         Ok(answer) => [vec![0], answer].concat(),
-        Err(Failure { kind, text, .. }) => [vec![1], answer(&(kind, text)).map_err(stopped)?].concat(),
+        Err(Failure { kind, text, .. }) => {
+            [vec![1], answer(&(kind, text)).map_err(stopped)?].concat()
+        }
     };
     let length = u32::try_from(result.len()).unwrap_or(u32::MAX);
     caller.data_mut().arguments = result;
@@ -186,12 +242,15 @@ fn sha256(mut caller: Caller<'_, Run>, at: u32, length: u32, to: u32) -> Result<
 }
 
 /// A function that returns 1 for a valid signature of this scheme, and otherwise 0.
-fn verify_signature(scheme: Scheme) -> impl Fn(Caller<'_, Run>, u32, u32, u32, u32, u32, u32) -> Result<u32, Error> {
+fn verify_signature(
+    scheme: Scheme,
+) -> impl Fn(Caller<'_, Run>, u32, u32, u32, u32, u32, u32) -> Result<u32, Error> {
     move |mut caller, key, key_length, message, message_length, signature, signature_length| {
         let key = get(&caller, key, key_length, MAX_ARGUMENT_BYTES)?;
         let message = get(&caller, message, message_length, MAX_ARGUMENT_BYTES)?;
         let signature = get(&caller, signature, signature_length, MAX_ARGUMENT_BYTES)?;
-        with(&mut caller, |call| call.verify_signature(scheme, &key, &message, &signature)).map(u32::from)
+        with(&mut caller, |call| call.verify_signature(scheme, &key, &message, &signature))
+            .map(u32::from)
     }
 }
 
@@ -228,20 +287,29 @@ fn context(mut caller: Caller<'_, Run>, to: u32) -> Result<(), Error> {
 }
 
 /// A function that writes an address or a hash into the module's memory.
-fn bytes32(read: fn(&mut Call) -> Result<[u8; 32], Failure>) -> impl Fn(Caller<'_, Run>, u32) -> Result<(), Error> {
+fn bytes32(
+    read: fn(&mut Call) -> Result<[u8; 32], Failure>,
+) -> impl Fn(Caller<'_, Run>, u32) -> Result<(), Error> {
     move |mut caller, to| {
-        let bytes = with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0).and_then(|()| read(call)))?;
+        let bytes = with(&mut caller, |call| {
+            call.spend(Expense::Host, HOST_FUEL, 0).and_then(|()| read(call))
+        })?;
         put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
     }
 }
 
 /// A function that returns a number.
 fn number(read: fn(&mut Call) -> u64) -> impl Fn(Caller<'_, Run>) -> Result<u64, Error> {
-    move |mut caller| with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0).map(|()| read(call)))
+    move |mut caller| {
+        with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0).map(|()| read(call)))
+    }
 }
 
 /// Runs a part of a call that pays for itself.
-fn with<T>(caller: &mut Caller<'_, Run>, act: impl FnOnce(&mut Call) -> Result<T, Failure>) -> Result<T, Error> {
+fn with<T>(
+    caller: &mut Caller<'_, Run>,
+    act: impl FnOnce(&mut Call) -> Result<T, Failure>,
+) -> Result<T, Error> {
     let fuel = caller.get_fuel()?;
     let call = &mut caller.data_mut().call;
     call.set_fuel(fuel);
@@ -259,7 +327,10 @@ fn memory(caller: &Caller<'_, Run>) -> Result<Memory, Error> {
 fn get(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<Vec<u8>, Error> {
     let (at, length) = (at as usize, length as usize);
     if length > max {
-        return Err(stopped(refuse("too_long", format!("{length} bytes where at most {max} are allowed"))));
+        return Err(stopped(refuse(
+            "too_long",
+            format!("{length} bytes where at most {max} are allowed"),
+        )));
     }
     let range = memory(caller)?.data(caller).get(at..at.saturating_add(length));
     range.map(<[u8]>::to_vec).ok_or_else(|| TrapCode::MemoryOutOfBounds.into())
@@ -276,13 +347,20 @@ fn address(caller: &Caller<'_, Run>, at: u32) -> Result<Address, Error> {
     get(caller, at, 32, 32).map(|bytes| Address(bytes.try_into().unwrap_or_default()))
 }
 
-/// Writes as many of the bytes as there is room for. Answers how many there are, −1 for none. If they do not fit, `arguments` fetches
-/// them, so that a long value is not looked up twice.
-fn put(caller: &mut Caller<'_, Run>, at: u32, room: u32, bytes: Option<&[u8]>) -> Result<i32, Error> {
+/// Writes as many of the bytes as there is room for. Answers how many there are, −1 for none. If
+/// they do not fit, `arguments` fetches them, so that a long value is not looked up twice.
+fn put(
+    caller: &mut Caller<'_, Run>,
+    at: u32,
+    room: u32,
+    bytes: Option<&[u8]>,
+) -> Result<i32, Error> {
     let Some(bytes) = bytes else { return Ok(-1) };
     let fitting = bytes.get(..room as usize).unwrap_or(bytes);
     with(caller, |call| call.pay(0, fitting.len()))?;
-    memory(caller)?.write(&mut *caller, at as usize, fitting).map_err(|_| Error::from(TrapCode::MemoryOutOfBounds))?;
+    memory(caller)?
+        .write(&mut *caller, at as usize, fitting)
+        .map_err(|_| Error::from(TrapCode::MemoryOutOfBounds))?;
     if fitting.len() < bytes.len() {
         bytes.clone_into(&mut caller.data_mut().arguments);
     }

@@ -4,7 +4,8 @@ use super::state::SAVED;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::{Address, Digest};
 
-/// The program of a table that was built into a shard before the shard was split. No module has this hash.
+/// The program of a table that was built into a shard before the shard was split. No module has
+/// this hash.
 pub(super) const TABLE_PROGRAM: Digest = Digest::ZERO;
 
 /// An object that somebody has created.
@@ -12,7 +13,8 @@ pub(super) const TABLE_PROGRAM: Digest = Digest::ZERO;
 pub struct Instance {
     /// Hash of its program.
     pub program: Digest,
-    /// The key that has created it or owned its creator, or the key or object that it was handed to.
+    /// The key that has created it or owned its creator, or the key or object that it was handed
+    /// to.
     pub owner: Address,
     /// Its upgrade, if one is going on.
     pub upgrade: Option<Upgrade>,
@@ -22,9 +24,11 @@ pub struct Instance {
     pub is_sealed: bool,
     /// The object that has created it. That gets its storage back.
     pub creator: Option<Address>,
-    /// The object whose gas its creator has used. It uses that too, until it is sealed or handed over.
+    /// The object whose gas its creator has used. It uses that too, until it is sealed or handed
+    /// over.
     pub ancestor: Option<Address>,
-    /// The bytes of its quota that its program takes. 0 if its owner has published that program, whose quota then covers it.
+    /// The bytes of its quota that its program takes. 0 if its owner has published that program,
+    /// whose quota then covers it.
     pub program_bytes: u64,
 }
 
@@ -45,10 +49,13 @@ impl Instance {
     /// The programs that it needs, each with the bytes that it pays for it.
     pub(super) fn programs(&self) -> impl Iterator<Item = (Digest, u64)> + use<> {
         let next = self.upgrade.as_ref().map(|upgrade| (upgrade.program, upgrade.program_bytes));
-        [Some((self.program, self.program_bytes)), next.filter(|(program, _)| *program != self.program)]
-            .into_iter()
-            .flatten()
-            .filter(|(program, _)| *program != TABLE_PROGRAM)
+        [
+            Some((self.program, self.program_bytes)),
+            next.filter(|(program, _)| *program != self.program),
+        ]
+        .into_iter()
+        .flatten()
+        .filter(|(program, _)| *program != TABLE_PROGRAM)
     }
 
     /// Whether it has been removed or destroyed. The record stays until its state is deleted.
@@ -64,7 +71,8 @@ pub struct Upgrade {
     pub program: Digest,
     /// What is done now.
     pub step: Step,
-    /// Bytes of the object's quota that are kept for its state and the saved copy, until the conversion has ended.
+    /// Bytes of the object's quota that are kept for its state and the saved copy, until the
+    /// conversion has ended.
     pub reserved: u64,
     /// See [`Instance::program_bytes`].
     pub program_bytes: u64,
@@ -79,7 +87,8 @@ pub enum Step {
     Index {
         /// What the keys of their entries begin with.
         prefixes: Vec<Vec<u8>>,
-        /// Where the new program goes on. `None` while the index's former entries are being deleted.
+        /// Where the new program goes on. `None` while the index's former entries are being
+        /// deleted.
         cursor: Option<Vec<u8>>,
         /// How often the program has been called.
         calls: u32,

@@ -1,4 +1,5 @@
-//! What the newest entries of the log have changed, and what a getter has read. Together they tell whether its answer still holds.
+//! What the newest entries of the log have changed, and what a getter has read. Together they tell
+//! whether its answer still holds.
 //!
 //! Neither is part of the state: a journal starts empty after a restart or a state sync.
 
@@ -18,7 +19,8 @@ pub type KeyRange = (Vec<u8>, Vec<u8>);
 /// Stands for all that changes without a write, such as the time. No row has the empty key.
 pub(super) const VOLATILE: KeyRange = (Vec::new(), Vec::new());
 
-/// The keys on which something depends, as disjoint ranges in order. No range spans two objects. Copies share the bytes.
+/// The keys on which something depends, as disjoint ranges in order. No range spans two objects.
+/// Copies share the bytes.
 #[derive(Clone, Debug)]
 pub struct ReadSet(Arc<[KeyRange]>);
 
@@ -37,7 +39,8 @@ impl ReadSet {
         ReadSet(ranges.into())
     }
 
-    /// Depends on every operation of an object, including those that change nothing. A journal lists them under the bare address.
+    /// Depends on every operation of an object, including those that change nothing. A journal
+    /// lists them under the bare address.
     #[must_use]
     pub fn operations_of(object: &Address) -> ReadSet {
         ReadSet::new(vec![(object.0.to_vec(), object.0.to_vec())])
@@ -56,7 +59,8 @@ impl ReadSet {
         self.0.get(index).is_some_and(|(first, _)| first.as_slice() <= key)
     }
 
-    /// Whether the answer can change although none of the keys does, as when the getter has read the time.
+    /// Whether the answer can change although none of the keys does, as when the getter has read
+    /// the time.
     #[must_use]
     pub fn is_volatile(&self) -> bool {
         self.0.first() == Some(&VOLATILE)
@@ -65,7 +69,10 @@ impl ReadSet {
     /// The memory that it takes, about.
     #[must_use]
     pub fn bytes(&self) -> usize {
-        self.0.iter().flat_map(|(first, last)| [first.len(), KEY_BYTES, last.len(), KEY_BYTES]).sum()
+        self.0
+            .iter()
+            .flat_map(|(first, last)| [first.len(), KEY_BYTES, last.len(), KEY_BYTES])
+            .sum()
     }
 }
 
@@ -79,7 +86,10 @@ struct Span {
 
 impl Span {
     fn bytes(&self) -> usize {
-        self.keys.iter().flat_map(|key| [key.len(), KEY_BYTES]).fold(KEY_BYTES, usize::saturating_add)
+        self.keys
+            .iter()
+            .flat_map(|key| [key.len(), KEY_BYTES])
+            .fold(KEY_BYTES, usize::saturating_add)
     }
 }
 
@@ -117,7 +127,8 @@ impl Journal {
         spans.push_back(Arc::new(span));
     }
 
-    /// The keys that have changed after `position`, some perhaps twice. `None` if it does not reach back so far.
+    /// The keys that have changed after `position`, some perhaps twice. `None` if it does not reach
+    /// back so far.
     #[must_use]
     pub fn since(&self, position: u64) -> Option<impl Iterator<Item = &[u8]>> {
         let spans = self.spans.iter().rev().take_while(move |span| span.end > position);
@@ -137,10 +148,16 @@ mod tests {
 
     #[test]
     fn read_set_is_the_union_of_its_ranges() {
-        let ranges = [(7, 7), (1, 4), (2, 3), (4, 5), (7, 7)].map(|(first, last)| (vec![first], vec![last]));
+        let ranges =
+            [(7, 7), (1, 4), (2, 3), (4, 5), (7, 7)].map(|(first, last)| (vec![first], vec![last]));
         let reads = ReadSet::new(ranges.to_vec());
-        assert_eq!((0..9).filter(|key| reads.contains(&[*key])).collect::<Vec<u8>>(), [1, 2, 3, 4, 5, 7]);
-        assert!(!reads.is_volatile() && ReadSet::new([&ranges[..], &[VOLATILE]].concat()).is_volatile());
+        assert_eq!(
+            (0..9).filter(|key| reads.contains(&[*key])).collect::<Vec<u8>>(),
+            [1, 2, 3, 4, 5, 7]
+        );
+        assert!(
+            !reads.is_volatile() && ReadSet::new([&ranges[..], &[VOLATILE]].concat()).is_volatile()
+        );
     }
 
     #[test]
@@ -149,8 +166,14 @@ mod tests {
         assert_eq!([4, 5].map(|position| journal.is_unchanged(position, &reads)), [false, true]);
         journal.push(7, vec![vec![1]]);
         journal.push(8, vec![vec![2; JOURNAL_BYTES_MAX]]);
-        assert_eq!([5, 6, 7].map(|position| journal.is_unchanged(position, &reads)), [false, false, true]);
+        assert_eq!(
+            [5, 6, 7].map(|position| journal.is_unchanged(position, &reads)),
+            [false, false, true]
+        );
         journal.push(9, Vec::new());
-        assert_eq!([7, 8, 9].map(|position| journal.is_unchanged(position, &reads)), [false, true, true]);
+        assert_eq!(
+            [7, 8, 9].map(|position| journal.is_unchanged(position, &reads)),
+            [false, true, true]
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! The built-in table: a map from texts to texts that anyone may change.
 //!
-//! It serves benchmarks and first experiments. `key_value.json` describes its methods. Each text is stored under the bytes of its key.
+//! It serves benchmarks and first experiments. `key_value.json` describes its methods. Each text is
+//! stored under the bytes of its key.
 
 use super::built_in::{answer, read};
 use super::call::Call;
@@ -31,7 +32,8 @@ impl Program for KeyValue {
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
         match method {
             1 => {
-                let (key, value): (String, String) = read(arguments, 2, "put takes [key, value], two texts")?;
+                let (key, value): (String, String) =
+                    read(arguments, 2, "put takes [key, value], two texts")?;
                 call.write(key.as_bytes(), Some(value.as_bytes()))?;
                 answer(&())
             }
@@ -46,9 +48,11 @@ impl Program for KeyValue {
                 let (key, number): (String, i64) = read(arguments, 2, usage)?;
                 let value = text(call.read(key.as_bytes())?);
                 let before = value.map_or(Ok(0), |value| value.parse::<i64>());
-                let before =
-                    before.map_err(|_| refuse("not_a_number", format!("the value of \"{key}\" is no number")))?;
-                let too_large = || refuse("overflow", format!("{before} + {number} does not fit 64 bits"));
+                let before = before.map_err(|_| {
+                    refuse("not_a_number", format!("the value of \"{key}\" is no number"))
+                })?;
+                let too_large =
+                    || refuse("overflow", format!("{before} + {number} does not fit 64 bits"));
                 let sum = before.checked_add(number).ok_or_else(too_large)?;
                 call.write(key.as_bytes(), Some(sum.to_string().as_bytes()))?;
                 answer(&sum)

@@ -4,8 +4,8 @@ use super::structure::{ELEMENTS_MAX, PAGES_MAX};
 use wasmi::ResourceLimiter;
 use wasmi::errors::{LimiterError, MemoryError, TableError};
 
-/// Tells growth beyond a limit, which fails on every replica, from a failed allocation, which does not. Left to itself, the engine would
-/// give the module −1 for both.
+/// Tells growth beyond a limit, which fails on every replica, from a failed allocation, which does
+/// not. Left to itself, the engine would give the module −1 for both.
 #[derive(Default)]
 pub(super) struct Limiter {
     /// The machine had no memory for what the limits allow.
@@ -20,11 +20,21 @@ impl Limiter {
 }
 
 impl ResourceLimiter for Limiter {
-    fn memory_growing(&mut self, _: usize, bytes: usize, _: Option<usize>) -> Result<bool, LimiterError> {
+    fn memory_growing(
+        &mut self,
+        _: usize,
+        bytes: usize,
+        _: Option<usize>,
+    ) -> Result<bool, LimiterError> {
         Ok(bytes <= (PAGES_MAX as usize) << 16)
     }
 
-    fn table_growing(&mut self, _: usize, entries: usize, _: Option<usize>) -> Result<bool, LimiterError> {
+    fn table_growing(
+        &mut self,
+        _: usize,
+        entries: usize,
+        _: Option<usize>,
+    ) -> Result<bool, LimiterError> {
         Ok(entries <= ELEMENTS_MAX as usize)
     }
 

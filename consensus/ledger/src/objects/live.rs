@@ -29,8 +29,8 @@ use std::sync::Arc;
 /// Most removed programs that a replay compiles again.
 const REMOVED_MAX: usize = 8;
 
-/// What all operations up to an entry of the log have made of a shard's objects. A copy costs nothing and stays as it is: readers on other threads
-/// take one.
+/// What all operations up to an entry of the log have made of a shard's objects. A copy costs
+/// nothing and stays as it is: readers on other threads take one.
 #[derive(Clone, Debug)]
 pub struct LiveObjects {
     shard: ShardAddress,
@@ -58,7 +58,8 @@ pub(crate) struct Done {
     pub(super) budget: Budget,
     /// Who pays for the item that is running. `None` without prices, and for a delivery.
     pub(super) tab: Option<Tab>,
-    /// The gas that the items have taken from balances, and the money that the fee account gets for it.
+    /// The gas that the items have taken from balances, and the money that the fee account gets for
+    /// it.
     pub(super) gas: u64,
     pub(super) gas_fees: Amount,
 }
@@ -72,7 +73,8 @@ pub struct Queried {
     pub fuel: u64,
     /// What the answer depends on, including [the time](ReadSet::is_volatile).
     pub reads: ReadSet,
-    /// Whether the getter has asked who calls, with or without a login. If not, everybody gets this answer.
+    /// Whether the getter has asked who calls, with or without a login. If not, everybody gets this
+    /// answer.
     pub has_read_caller: bool,
 }
 
@@ -80,7 +82,9 @@ impl Queried {
     /// The memory that it takes, about.
     #[must_use]
     pub fn bytes(&self) -> usize {
-        self.reads.bytes().saturating_add(self.outcome.as_ref().map_or_else(|failure| failure.text.len(), Vec::len))
+        self.reads.bytes().saturating_add(
+            self.outcome.as_ref().map_or_else(|failure| failure.text.len(), Vec::len),
+        )
     }
 }
 
@@ -105,7 +109,13 @@ pub fn built_in_description(shard: ShardAddress, object: &Address) -> Option<&'s
 
 impl LiveObjects {
     /// The live state whose last entry is number `ran`. Compiles all its programs.
-    pub(crate) fn new(shard: ShardAddress, limits: Limits, rules: Rules, states: States, ran: u64) -> LiveObjects {
+    pub(crate) fn new(
+        shard: ShardAddress,
+        limits: Limits,
+        rules: Rules,
+        states: States,
+        ran: u64,
+    ) -> LiveObjects {
         let mut live = LiveObjects {
             shard,
             limits,
@@ -126,13 +136,14 @@ impl LiveObjects {
         self.programs.rules = rules;
     }
 
-    /// The same objects in an earlier state, whose last entry is number `ran`. It lacks the programs that have been removed since:
-    /// see [`LiveObjects::with_removed_programs`].
+    /// The same objects in an earlier state, whose last entry is number `ran`. It lacks the
+    /// programs that have been removed since: see [`LiveObjects::with_removed_programs`].
     pub(crate) fn at(&self, states: States, ran: u64) -> LiveObjects {
         LiveObjects { states, ran, journal: Journal::after(ran), ..self.clone() }
     }
 
-    /// Compiles the programs that this earlier state has and the newest lacks. `None` if they are too many for a reader to wait for.
+    /// Compiles the programs that this earlier state has and the newest lacks. `None` if they are
+    /// too many for a reader to wait for.
     pub(super) fn with_removed_programs(mut self) -> Option<LiveObjects> {
         let removed = Some(self.uncompiled()).filter(|removed| removed.len() <= REMOVED_MAX)?;
         removed.iter().for_each(|program| self.compile(program));
@@ -143,13 +154,15 @@ impl LiveObjects {
     fn uncompiled(&self) -> Vec<Digest> {
         let prefix = program_prefix(&self.registry);
         let rows = self.states.starting_at(&prefix);
-        let programs = rows.map_while(|(key, _)| key.strip_prefix(&*prefix)?.try_into().ok().map(Digest));
+        let programs =
+            rows.map_while(|(key, _)| key.strip_prefix(&*prefix)?.try_into().ok().map(Digest));
         programs.filter(|program| self.programs.get(program).is_none()).collect()
     }
 
     fn compile(&mut self, program: &Digest) {
         if let Some(bytes) = self.program(program) {
-            // The registry has checked it. A state that nobody has certified can hold anything, and its objects then have no program.
+            // The registry has checked it. A state that nobody has certified can hold anything, and
+            // its objects then have no program.
             drop(self.programs.insert(*program, &bytes));
         }
     }
@@ -203,10 +216,12 @@ impl LiveObjects {
     /// Whether there is an object at this address.
     #[must_use]
     pub fn has(&self, object: &Address) -> bool {
-        [self.table, self.registry].contains(object) || self.instance(object).is_some_and(|found| !found.is_removed())
+        [self.table, self.registry].contains(object)
+            || self.instance(object).is_some_and(|found| !found.is_removed())
     }
 
-    /// An object that somebody has created. After its removal, this stays until its state is deleted.
+    /// An object that somebody has created. After its removal, this stays until its state is
+    /// deleted.
     #[must_use]
     pub fn instance(&self, object: &Address) -> Option<Instance> {
         records::instance(&self.registry, &self.states, object)
@@ -238,8 +253,14 @@ impl LiveObjects {
         self.find_by(&call.context.object, || call.instance(&self.registry, &call.context.object))
     }
 
-    fn find_by(&self, object: &Address, instance: impl FnOnce() -> Option<Instance>) -> Option<Found> {
-        let built_in = |program| Some(Found { program, hash: Digest::ZERO, owner: Address::default(), upgrade: None });
+    fn find_by(
+        &self,
+        object: &Address,
+        instance: impl FnOnce() -> Option<Instance>,
+    ) -> Option<Found> {
+        let built_in = |program| {
+            Some(Found { program, hash: Digest::ZERO, owner: Address::default(), upgrade: None })
+        };
         if *object == self.table {
             return built_in(Arc::new(KeyValue));
         }
@@ -282,15 +303,19 @@ impl LiveObjects {
         lanes::row(&self.states, lane, self.time_us()).map_or(Seq(0), |row| row.next)
     }
 
-    /// Enters changes, compiles the programs that they publish, and drops those that they remove. Returns their keys.
+    /// Enters changes, compiles the programs that they publish, and drops those that they remove.
+    /// Returns their keys.
     pub(crate) fn apply(&mut self, changes: Changes) -> Vec<Bytes> {
         if changes.is_empty() {
             return Vec::new();
         }
-        let (keys, registry) = (charges::enter(&self.storage(), &mut self.states, changes), self.registry);
+        let (keys, registry) =
+            (charges::enter(&self.storage(), &mut self.states, changes), self.registry);
         for key in keys.iter().filter(|key| key.starts_with(&registry.0)) {
             let hash = key.strip_prefix(&*program_prefix(&registry));
-            let Some(program) = hash.and_then(|hash| hash.try_into().ok()).map(Digest) else { continue };
+            let Some(program) = hash.and_then(|hash| hash.try_into().ok()).map(Digest) else {
+                continue;
+            };
             if !self.states.contains_key(key) {
                 self.programs.remove(&program);
             } else if self.programs.get(&program).is_none() {
@@ -315,7 +340,13 @@ impl LiveObjects {
     }
 
     /// Calls any method of an object's program.
-    pub(super) fn enter(&self, found: &Found, mut call: Call, method: u32, arguments: &[u8]) -> Called {
+    pub(super) fn enter(
+        &self,
+        found: &Found,
+        mut call: Call,
+        method: u32,
+        arguments: &[u8],
+    ) -> Called {
         if let Some(upgrade) = found.upgrade.as_ref().filter(|upgrade| !upgrade.is_open()) {
             if !call.is_query {
                 let text = "the object is being upgraded; call it again in a moment";
@@ -325,7 +356,8 @@ impl LiveObjects {
                 call.base.extend(SAVED);
             }
         }
-        // An operation's log is for the owner of its object. Built-in objects have no owner, and pass on the log of `init`.
+        // An operation's log is for the owner of its object. Built-in objects have no owner, and
+        // pass on the log of `init`.
         let owners = [call.context.owner, found.owner];
         let is_foreign = call.context.owner != found.owner && !owners.contains(&Address::default());
         call.context = self.context(found.hash, found.owner, call.context);
@@ -338,7 +370,8 @@ impl LiveObjects {
         charges::admit(&self.storage(), &self.states, called)
     }
 
-    /// Calls a method that only reads. `None` if there is no such object. `time_us`: the time that it sees. `caller`: who has logged in.
+    /// Calls a method that only reads. `None` if there is no such object. `time_us`: the time that
+    /// it sees. `caller`: who has logged in.
     #[must_use]
     pub fn query(
         &self,
@@ -349,7 +382,13 @@ impl LiveObjects {
         caller: Option<Address>,
     ) -> Option<Queried> {
         let caller = caller.unwrap_or_default();
-        let context = Context { object: *object, caller, ordinal: self.last_ordinal(), time_us, ..Context::default() };
+        let context = Context {
+            object: *object,
+            caller,
+            ordinal: self.last_ordinal(),
+            time_us,
+            ..Context::default()
+        };
         let call = Call { is_query: true, ..Call::new(context, &self.states, MAX_FUEL) };
         let Called { outcome, mut reads, has_read_caller, fuel, .. } =
             self.has(object).then(|| self.call(call, method, arguments))?;
@@ -387,7 +426,9 @@ impl Shard for LiveObjects {
         let mut called = match self.find_for(&call) {
             None => Called::failed(unknown_object()),
             Some(found) if !found.program.offers(method) => Called::failed(unknown_method(method)),
-            Some(found) if call.context.amount != Amount::ZERO && !found.program.is_payable(method) => {
+            Some(found)
+                if call.context.amount != Amount::ZERO && !found.program.is_payable(method) =>
+            {
                 Called::failed(refuse("not_payable", format!("method {method} takes no money")))
             }
             Some(found) => self.enter(&found, call, method, arguments),

@@ -1,7 +1,8 @@
 //! An ordered map from bytes to bytes: a copy-on-write B+ tree whose leaves are packed pages.
 //!
-//! A general map needs two allocations and two pointers for each row, and repeats the object's address in every key. For a small row, that
-//! is several times its content. The shape of the tree depends on the order of the changes, and nothing outside this module can see it.
+//! A general map needs two allocations and two pointers for each row, and repeats the object's
+//! address in every key. For a small row, that is several times its content. The shape of the tree
+//! depends on the order of the changes, and nothing outside this module can see it.
 
 #![allow(
     clippy::indexing_slicing,
@@ -20,7 +21,8 @@ use std::fmt;
 use std::mem::take;
 use std::sync::Arc;
 
-/// A larger page is split, and so is a branch with more children. Below a third of that, a node is merged with its neighbour.
+/// A larger page is split, and so is a branch with more children. Below a third of that, a node is
+/// merged with its neighbour.
 pub(super) const PAGE_BYTES: usize = 1 << 10;
 const CHILDREN_MAX: usize = 16;
 
@@ -42,7 +44,8 @@ enum Node {
 
 #[derive(Clone)]
 struct Branch {
-    /// The keys of child `i` are less than bound `i`, and those of the next child are not. Bounds seldom change, so copies share them.
+    /// The keys of child `i` are less than bound `i`, and those of the next child are not. Bounds
+    /// seldom change, so copies share them.
     bounds: Arc<Bounds>,
     /// At least two, all of the same height.
     children: Vec<Node>,
@@ -79,7 +82,12 @@ impl Map {
     }
 
     /// The same, but if the key has a value, `on_old` sees that first. This spares a second search.
-    pub(crate) fn replace(&mut self, key: &[u8], value: Option<&Arc<[u8]>>, on_old: &mut dyn FnMut(&[u8])) {
+    pub(crate) fn replace(
+        &mut self,
+        key: &[u8],
+        value: Option<&Arc<[u8]>>,
+        on_old: &mut dyn FnMut(&[u8]),
+    ) {
         let was_there = self.root.set(key, value.map(Value::of), on_old);
         self.len = self.len + usize::from(value.is_some()) - usize::from(was_there);
         if let Some((bound, right)) = self.root.split_if_large() {
@@ -97,7 +105,10 @@ impl Map {
     }
 
     /// The rows whose keys are not less than `first`.
-    pub(crate) fn starting_at<'a>(&'a self, first: &[u8]) -> impl Iterator<Item = Row<'a>> + use<'a> {
+    pub(crate) fn starting_at<'a>(
+        &'a self,
+        first: &[u8],
+    ) -> impl Iterator<Item = Row<'a>> + use<'a> {
         let seek = |key: &[u8]| {
             let (page, end) = self.page(key);
             (page.seek(key).rows, end)
@@ -122,7 +133,9 @@ impl Map {
     /// The rows whose keys are less than `key`, the greatest first.
     pub(crate) fn before<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Row<'a>> + use<'a> {
         let first = self.page_before(key);
-        let earlier = std::iter::successors(Some(first), |(_, start)| Some(self.page_before((*start)?))).skip(1);
+        let earlier =
+            std::iter::successors(Some(first), |(_, start)| Some(self.page_before((*start)?)))
+                .skip(1);
         first.0.backwards(Some(key)).chain(earlier.flat_map(|(page, _)| page.backwards(None)))
     }
 
@@ -133,7 +146,8 @@ impl Map {
 
     /// The rows whose keys begin with `prefix`.
     pub(crate) fn with_prefix(&self, prefix: impl AsRef<[u8]>) -> impl Iterator<Item = Row<'_>> {
-        self.starting_at(prefix.as_ref()).take_while(move |(key, _)| key.starts_with(prefix.as_ref()))
+        self.starting_at(prefix.as_ref())
+            .take_while(move |(key, _)| key.starts_with(prefix.as_ref()))
     }
 
     /// The page to which the keys just before `key` belong, and the bound at which it begins.
@@ -144,8 +158,10 @@ impl Map {
                 Node::Leaf(page) => return (page, start),
                 Node::Branch(branch) => {
                     let index = branch.bounds.partition_point(|bound| **bound < *key);
-                    (node, start) =
-                        (&branch.children[index], branch.bounds[..index].last().map(|bound| &**bound).or(start));
+                    (node, start) = (
+                        &branch.children[index],
+                        branch.bounds[..index].last().map(|bound| &**bound).or(start),
+                    );
                 }
             }
         }
@@ -159,7 +175,10 @@ impl Map {
                 Node::Leaf(page) => return (page, end),
                 Node::Branch(branch) => {
                     let index = branch.bounds.count_up_to(key);
-                    (node, end) = (&branch.children[index], branch.bounds.get(index).map(|bound| &**bound).or(end));
+                    (node, end) = (
+                        &branch.children[index],
+                        branch.bounds.get(index).map(|bound| &**bound).or(end),
+                    );
                 }
             }
         }
@@ -177,7 +196,8 @@ impl Node {
         Node::Branch(Arc::new(Branch { bounds: Bounds::new(bounds.to_vec()), children }))
     }
 
-    /// Returns whether the key was there. The node may become too large or too small, which its parent mends.
+    /// Returns whether the key was there. The node may become too large or too small, which its
+    /// parent mends.
     fn set(&mut self, key: &[u8], value: Option<Value<'_>>, on_old: &mut dyn FnMut(&[u8])) -> bool {
         match self {
             Node::Leaf(page) => Page::set(page, key, value, on_old),
@@ -207,7 +227,10 @@ impl Node {
             }
             Node::Branch(branch) if branch.children.len() > CHILDREN_MAX => {
                 let (Branch { bounds, children }, half) = (&**branch, branch.children.len() / 2);
-                let right = (bounds[half - 1].clone(), Node::branch(&bounds[half..], children[half..].to_vec()));
+                let right = (
+                    bounds[half - 1].clone(),
+                    Node::branch(&bounds[half..], children[half..].to_vec()),
+                );
                 *self = Node::branch(&bounds[..half - 1], children[..half].to_vec());
                 Some(right)
             }

@@ -1,4 +1,5 @@
-//! Charges the items of the log to their payers, and tells the rest of a node who can pay (`docs/internals/protocol.md`, 9.9).
+//! Charges the items of the log to their payers, and tells the rest of a node who can pay
+//! (`docs/internals/protocol.md`, 9.9).
 
 use super::call::{Called, WRITE_FUEL};
 use super::gas::{self, Gas, Purse, fraction_key};
@@ -13,7 +14,8 @@ use smt_consensus::ports::Unpaid;
 use smt_types::gas::{CALL_GAS, FEE_GAS, Payer, Role, Shortage};
 use smt_types::{Address, Amount, LaneId};
 
-/// The gas and the fuel of giving a turn to an object whose scheduled calls have waited for a refill.
+/// The gas and the fuel of giving a turn to an object whose scheduled calls have waited for a
+/// refill.
 const WAKE_GAS: u64 = 10 * WRITE_FUEL;
 const WAKE_FUEL: u64 = 2 * WRITE_FUEL;
 
@@ -51,7 +53,13 @@ impl LiveObjects {
 
     /// Who would pay for an operation at a time. `None` without prices.
     #[must_use]
-    pub fn funds(&self, object: &Address, caller: &Address, payer: Payer, time_us: u64) -> Option<Funds> {
+    pub fn funds(
+        &self,
+        object: &Address,
+        caller: &Address,
+        payer: Payer,
+        time_us: u64,
+    ) -> Option<Funds> {
         let purse = self.purse(object, caller, payer)?;
         let (allowance, shortage) = purse.allowance(&self.states, time_us);
         Some(Funds { holder: purse.holder, role: purse.role, allowance, shortage })
@@ -73,7 +81,10 @@ impl LiveObjects {
         if lane.payer == Payer::Caller {
             return Share::Caller(lane.caller_address());
         }
-        let purse = self.limits.prices.and_then(|_| self.purse(&lane.object, &lane.caller_address(), lane.payer));
+        let purse = self
+            .limits
+            .prices
+            .and_then(|_| self.purse(&lane.object, &lane.caller_address(), lane.payer));
         match purse {
             Some(Purse { holder, role: Role::Guest, .. }) => Share::Guests(holder),
             Some(Purse { holder, .. }) => Share::Members(holder),
@@ -86,7 +97,8 @@ impl LiveObjects {
         self.limits.prices?;
         let purse = self.purse(&lane.object, &lane.caller_address(), lane.payer)?;
         let (allowance, shortage) = purse.allowance(&self.states, time_us);
-        let wait_us = || purse.ready_us(&self.states).map(|ready_us| ready_us.saturating_sub(time_us));
+        let wait_us =
+            || purse.ready_us(&self.states).map(|ready_us| ready_us.saturating_sub(time_us));
         (allowance < CALL_GAS).then(|| Unpaid { shortage, wait_us: wait_us() })
     }
 
@@ -98,7 +110,8 @@ impl LiveObjects {
         }
     }
 
-    /// Takes what an item has cost beyond its prepaid gas from its purse, unless that had nothing for it.
+    /// Takes what an item has cost beyond its prepaid gas from its purse, unless that had nothing
+    /// for it.
     pub(super) fn charge(&mut self, tab: &Tab, gas: u64, done: &mut Done) {
         let owed = gas.saturating_sub(tab.prepaid);
         if owed > 0 && tab.allowance > 0 {
@@ -112,10 +125,11 @@ impl LiveObjects {
         done.gas = done.gas.saturating_add(taken);
     }
 
-    /// Gives their turns back to the objects that have waited for the gas of `holder`. The refill pays for that, so a tiny one cannot
-    /// cost the holder more than it has brought.
+    /// Gives their turns back to the objects that have waited for the gas of `holder`. The refill
+    /// pays for that, so a tiny one cannot cost the holder more than it has brought.
     pub(super) fn wake(&mut self, holder: &Address, refill: u64, done: &mut Done) {
-        let affordable = usize::try_from(refill.min(self.gas(holder).balance) / WAKE_GAS).unwrap_or(usize::MAX);
+        let affordable =
+            usize::try_from(refill.min(self.gas(holder).balance) / WAKE_GAS).unwrap_or(usize::MAX);
         let sleepers = queue::sleepers(&self.states, holder).filter(|sleeper| sleeper != holder);
         for sleeper in sleepers.take(affordable).collect::<Vec<_>>() {
             self.spend(&Purse::own(*holder), WAKE_GAS, done);
@@ -124,17 +138,23 @@ impl LiveObjects {
         }
     }
 
-    /// Takes the price of the gas that an entry has spent from the registry's balance. The cut pays it to the fee account.
+    /// Takes the price of the gas that an entry has spent from the registry's balance. The cut pays
+    /// it to the fee account.
     pub(super) fn collect(&mut self, done: &mut Done) {
         let Some(prices) = self.limits.prices.filter(|_| done.gas > 0) else { return };
         let fraction: u128 = size::value(self.states.get(&fraction_key()));
-        let owed = u128::from(done.gas).saturating_mul(prices.fee.0.into()).saturating_add(fraction);
+        let owed =
+            u128::from(done.gas).saturating_mul(prices.fee.0.into()).saturating_add(fraction);
         const UNIT: u128 = FEE_GAS as u128;
         let fees = Amount(u64::try_from(owed / UNIT).expect("the gas was bought with money"));
-        done.changed.extend(self.apply(Changes::from([(fraction_key(), size::row(&(owed % UNIT)))])));
+        done.changed
+            .extend(self.apply(Changes::from([(fraction_key(), size::row(&(owed % UNIT)))])));
         let registry = self.registry;
         self.queues(done).count(&registry, |counters| {
-            counters.balance = counters.balance.checked_sub(fees).expect("the registry holds the price of all gas");
+            counters.balance = counters
+                .balance
+                .checked_sub(fees)
+                .expect("the registry holds the price of all gas");
         });
         done.gas_fees = fees;
     }

@@ -1,6 +1,8 @@
-//! The effects of a call outside its object: payments, messages, calls to other objects, and scheduled calls.
+//! The effects of a call outside its object: payments, messages, calls to other objects, and
+//! scheduled calls.
 //!
-//! They take effect only if the operation succeeds. Programs can read the error texts in this file, so those are part of the network's rules.
+//! They take effect only if the operation succeeds. Programs can read the error texts in this file,
+//! so those are part of the network's rules.
 
 use super::bill::Expense;
 use super::call::{Call, Called, Context, READ_FUEL, Shard, WRITE_FUEL};
@@ -20,26 +22,31 @@ pub(super) const SEND_FUEL: u64 = 25_000;
 /// Most objects in a chain of calls.
 pub(super) const CHAIN_MAX: usize = 8;
 
-/// The refusal of a longer chain. It ends the whole operation, as a lack of fuel does: the first caller chooses how long the chain is, and
-/// must not choose which calls of another program fail.
+/// The refusal of a longer chain. It ends the whole operation, as a lack of fuel does: the first
+/// caller chooses how long the chain is, and must not choose which calls of another program fail.
 const TOO_DEEP: &str = "too_deep";
 
-/// Fuel of calling another object, for each entry that the operation has changed so far. That call copies and checks them all.
+/// Fuel of calling another object, for each entry that the operation has changed so far. That call
+/// copies and checks them all.
 pub(super) const CHANGE_FUEL: u64 = 400;
 
 /// Most scheduled calls that wait at one object.
 pub(super) const SCHEDULED_MAX: u32 = 10_000;
 
-/// The first byte of a CBOR array with 0 to 22 items. The reply is put before the items, and they still fit that byte.
+/// The first byte of a CBOR array with 0 to 22 items. The reply is put before the items, and they
+/// still fit that byte.
 const SHORT_ARRAY: std::ops::Range<u8> = 0x80..0x97;
 
 /// CBOR's null: the answer to a payment that calls no program.
 const NULL: u8 = 0xf6;
 
 impl Call {
-    /// The shard's objects. An upgrade has no outbound effects, because it must be possible to undo it.
+    /// The shard's objects. An upgrade has no outbound effects, because it must be possible to undo
+    /// it.
     pub(super) fn objects(&self) -> Result<&dyn Shard, Failure> {
-        self.objects.as_deref().ok_or_else(|| refuse("in_upgrade", "`upgrade` cannot pay, send, call or schedule"))
+        self.objects
+            .as_deref()
+            .ok_or_else(|| refuse("in_upgrade", "`upgrade` cannot pay, send, call or schedule"))
     }
 
     pub(super) fn counters(&self) -> Counters {
@@ -51,7 +58,11 @@ impl Call {
     }
 
     /// Changes an object's counters, if this call succeeds.
-    pub(super) fn count<T>(&mut self, object: Address, change: impl FnOnce(&mut Counters) -> T) -> T {
+    pub(super) fn count<T>(
+        &mut self,
+        object: Address,
+        change: impl FnOnce(&mut Counters) -> T,
+    ) -> T {
         let mut counters = self.counters_of(&object);
         let answer = change(&mut counters);
         self.changes.insert(counters_key(&object), Some(counters.to_bytes().into()));
@@ -72,8 +83,14 @@ impl Call {
         Ok(self.counters().balance)
     }
 
-    /// Pays the amount and the fee from the object's balance. The memo may be a call. An amount of 0 does nothing.
-    pub(super) fn transfer(&mut self, payee: Address, amount: Amount, memo: Vec<u8>) -> Result<(), Failure> {
+    /// Pays the amount and the fee from the object's balance. The memo may be a call. An amount of
+    /// 0 does nothing.
+    pub(super) fn transfer(
+        &mut self,
+        payee: Address,
+        amount: Amount,
+        memo: Vec<u8>,
+    ) -> Result<(), Failure> {
         self.act(SEND_FUEL, memo.len())?;
         if amount == Amount::ZERO {
             self.latest = Some((payee, None));
@@ -85,31 +102,57 @@ impl Call {
     }
 
     /// Sends a message without money to an object of any shard.
-    pub(super) fn message(&mut self, to: Address, method: u32, arguments: &[u8]) -> Result<(), Failure> {
+    pub(super) fn message(
+        &mut self,
+        to: Address,
+        method: u32,
+        arguments: &[u8],
+    ) -> Result<(), Failure> {
         self.act(SEND_FUEL, arguments.len())?;
         if !to.is_object() {
-            return Err(refuse("unknown_object", "only objects get messages, and this is the address of a key"));
+            return Err(refuse(
+                "unknown_object",
+                "only objects get messages, and this is the address of a key",
+            ));
         }
-        let memo = call_memo(method, arguments).ok_or_else(|| refuse("too_long", "a message has at most 1 KiB"))?;
+        let memo = call_memo(method, arguments)
+            .ok_or_else(|| refuse("too_long", "a message has at most 1 KiB"))?;
         self.send(to, Amount::ZERO, Content::Memo(memo))
     }
 
     /// Sends a credit. A message to an object stays pending until its reply has run.
-    pub(super) fn send(&mut self, payee: Address, amount: Amount, content: Content) -> Result<(), Failure> {
-        let (payer, seq) = (self.context.object, self.count(self.context.object, Counters::next_message));
-        let credit = Credit { payer, seq, payment: PaymentId::of_message(&payer, seq), payee, amount, content };
+    pub(super) fn send(
+        &mut self,
+        payee: Address,
+        amount: Amount,
+        content: Content,
+    ) -> Result<(), Failure> {
+        let (payer, seq) =
+            (self.context.object, self.count(self.context.object, Counters::next_message));
+        let credit = Credit {
+            payer,
+            seq,
+            payment: PaymentId::of_message(&payer, seq),
+            payee,
+            amount,
+            content,
+        };
         self.debit(amount, credit.fee(self.context.fee))?;
         let memo = credit.memo().filter(|_| payee.is_object());
         if let Some(memo) = memo {
             let memo = if credit.call().is_some() { Vec::new() } else { memo.to_vec() };
-            self.add_pending(seq, &Pending { to: payee, behalf: self.context.behalf, memo, ..Pending::default() });
+            self.add_pending(
+                seq,
+                &Pending { to: payee, behalf: self.context.behalf, memo, ..Pending::default() },
+            );
         }
         self.latest = Some((payee, memo.map(|_| seq)));
         self.notes.sent.push(credit);
         Ok(())
     }
 
-    /// Adds money to the reply that answers this call. Like any reply, it costs no fee and cannot be refused.
+    /// Adds money to the reply that answers this call. Like any reply, it costs no fee and cannot
+    /// be refused.
     pub(super) fn refund(&mut self, amount: Amount) -> Result<(), Failure> {
         self.act(SEND_FUEL, 0)?;
         self.debit(amount, Amount::ZERO).map(|()| self.refund = amount)
@@ -120,7 +163,9 @@ impl Call {
             let short = || {
                 refuse(
                     "insufficient_funds",
-                    format!("the object has {balance} and cannot pay {amount} and the fee of {fee}"),
+                    format!(
+                        "the object has {balance} and cannot pay {amount} and the fee of {fee}"
+                    ),
                 )
             };
             balance.after_paying(amount, fee).ok_or_else(short).map(|left| *balance = left)
@@ -128,8 +173,11 @@ impl Call {
     }
 
     fn add_pending(&mut self, number: Seq, pending: &Pending) {
-        self.count(self.context.object, |counters| counters.pending = counters.pending.saturating_add(1));
-        self.changes.insert(pending::key(&self.context.object, number), Some(pending.to_bytes().into()));
+        self.count(self.context.object, |counters| {
+            counters.pending = counters.pending.saturating_add(1)
+        });
+        self.changes
+            .insert(pending::key(&self.context.object, number), Some(pending.to_bytes().into()));
     }
 
     /// Declares the gas of the message without money that this call has just sent.
@@ -142,7 +190,9 @@ impl Call {
             ));
         }
         let (object, latest) = (self.context.object, self.latest.and_then(|(_, number)| number));
-        let is_latest = |sent: &&mut Credit| sent.payer == object && Some(sent.seq) == latest && !sent.has_money();
+        let is_latest = |sent: &&mut Credit| {
+            sent.payer == object && Some(sent.seq) == latest && !sent.has_money()
+        };
         match self.notes.sent.last_mut().filter(is_latest).map(|sent| &mut sent.content) {
             Some(content @ Content::Memo(_)) => {
                 if let Content::Memo(memo) = std::mem::take(content) {
@@ -150,33 +200,46 @@ impl Call {
                 }
                 Ok(())
             }
-            _ => Err(refuse("bad_gas", "gas can be declared once, right after a message without money")),
+            _ => Err(refuse(
+                "bad_gas",
+                "gas can be declared once, right after a message without money",
+            )),
         }
     }
 
-    /// Names the method that takes the reply to this call's latest payment or message. A payment that calls no program is answered at once,
-    /// so a program can treat all its payees alike.
+    /// Names the method that takes the reply to this call's latest payment or message. A payment
+    /// that calls no program is answered at once, so a program can treat all its payees alike.
     pub(super) fn then(&mut self, method: u32, arguments: Vec<u8>) -> Result<(), Failure> {
         self.act(WRITE_FUEL, arguments.len())?;
         let (object, bad) = (self.context.object, |text: &str| refuse("bad_then", text));
         if !self.objects()?.takes_replies(&self.context.program, method) {
             return Err(bad(&format!("the program has no method `#[reply({method})]`")));
         }
-        if arguments.len() > MAX_SENT_BYTES || !arguments.first().is_some_and(|head| SHORT_ARRAY.contains(head)) {
+        if arguments.len() > MAX_SENT_BYTES
+            || !arguments.first().is_some_and(|head| SHORT_ARRAY.contains(head))
+        {
             return Err(bad("`then` takes an array of at most 22 arguments and 1 KiB"));
         }
-        let (to, number) = self.latest.take().ok_or_else(|| bad("`then` must follow a payment or message"))?;
+        let (to, number) =
+            self.latest.take().ok_or_else(|| bad("`then` must follow a payment or message"))?;
         let then = Some((method, arguments));
         if let Some(key) = number.map(|number| pending::key(&object, number)) {
             let pending = Pending { then, ..self.get(&key).and_then(decode).unwrap_or_default() };
             self.changes.insert(key, Some(pending.to_bytes().into()));
             return Ok(());
         }
-        let (seq, call) = self.count(object, |counters| (counters.next_message(), counters.next_call()));
-        let (payment, content) =
-            (PaymentId::of_message(&object, seq).reply(), Content::Answer(Bounded::truncated(vec![NULL])));
-        let reply = Some(Credit { payer: to, seq, payment, payee: object, amount: Amount::ZERO, content });
-        self.add_pending(seq, &Pending { to, behalf: self.context.behalf, then, reply, ..Pending::default() });
+        let (seq, call) =
+            self.count(object, |counters| (counters.next_message(), counters.next_call()));
+        let (payment, content) = (
+            PaymentId::of_message(&object, seq).reply(),
+            Content::Answer(Bounded::truncated(vec![NULL])),
+        );
+        let reply =
+            Some(Credit { payer: to, seq, payment, payee: object, amount: Amount::ZERO, content });
+        self.add_pending(
+            seq,
+            &Pending { to, behalf: self.context.behalf, then, reply, ..Pending::default() },
+        );
         let queued = Queued::arrival(self.context.time_us, call, Source::Reply(seq));
         self.requests.push((object, Request::Schedule(Box::new(queued))));
         Ok(())
@@ -193,10 +256,16 @@ impl Call {
         self.act(SEND_FUEL, arguments.len())?;
         // Fail now, because no client is waiting when the scheduled call runs.
         if !self.objects()?.offers(&self.context.program, method) {
-            return Err(refuse("bad_schedule", format!("the program has no mutator {method} to schedule")));
+            return Err(refuse(
+                "bad_schedule",
+                format!("the program has no mutator {method} to schedule"),
+            ));
         }
         if self.counters().scheduled >= SCHEDULED_MAX {
-            return Err(refuse("too_many_calls", format!("at most {SCHEDULED_MAX} scheduled calls wait at an object")));
+            return Err(refuse(
+                "too_many_calls",
+                format!("at most {SCHEDULED_MAX} scheduled calls wait at an object"),
+            ));
         }
         let call = self.count(self.context.object, |counters| {
             counters.scheduled = counters.scheduled.saturating_add(1);
@@ -204,7 +273,8 @@ impl Call {
         });
         let time_us = time_us.max(self.context.time_us);
         let head = Head { time_us, call, behalf: self.context.behalf, ..Head::default() };
-        let queued = Queued { head, source: Source::Schedule { method, arguments, every_us, failures: 0 } };
+        let queued =
+            Queued { head, source: Source::Schedule { method, arguments, every_us, failures: 0 } };
         self.requests.push((self.context.object, Request::Schedule(Box::new(queued))));
         Ok(call)
     }
@@ -216,20 +286,32 @@ impl Call {
         Ok(())
     }
 
-    /// Calls another object of the family, or the registry, with the fuel that is left. If that call fails, it has changed nothing and this one goes on.
+    /// Calls another object of the family, or the registry, with the fuel that is left. If that
+    /// call fails, it has changed nothing and this one goes on.
     ///
     /// # Errors
     /// What ends this call too: no fuel is left, or the chain is too long.
-    pub(super) fn invoke(&mut self, object: Address, method: u32, arguments: &[u8]) -> Result<Outcome, Failure> {
+    pub(super) fn invoke(
+        &mut self,
+        object: Address,
+        method: u32,
+        arguments: &[u8],
+    ) -> Result<Outcome, Failure> {
         self.spend(Expense::Host, READ_FUEL, arguments.len())?;
         self.objects()?;
         let outcome = match () {
-            () if object != self.context.registry && object.family() != self.context.object.family() => {
-                Err(refuse("other_family", "send that object a message, or create one of the two with `--near`"))
+            () if object != self.context.registry
+                && object.family() != self.context.object.family() =>
+            {
+                Err(refuse(
+                    "other_family",
+                    "send that object a message, or create one of the two with `--near`",
+                ))
             }
-            () if object == self.context.registry && self.chain.contains(&object) => {
-                Err(refuse("not_allowed", "`init` cannot create objects. Schedule a call that does"))
-            }
+            () if object == self.context.registry && self.chain.contains(&object) => Err(refuse(
+                "not_allowed",
+                "`init` cannot create objects. Schedule a call that does",
+            )),
             () if object == self.context.object || self.chain.contains(&object) => {
                 Err(refuse("reentrant", "an object occurs only once in a chain of calls"))
             }
@@ -251,13 +333,17 @@ impl Call {
         }))
     }
 
-    /// On whose behalf a nested call runs. Objects with one sponsor are one application, in which the first caller counts. A foreign
-    /// program must not act for whoever has called it.
+    /// On whose behalf a nested call runs. Objects with one sponsor are one application, in which
+    /// the first caller counts. A foreign program must not act for whoever has called it.
     fn behalf_of(&self, nested: &NestedCall) -> Address {
         let Context { object, behalf, registry, fee, .. } = self.context;
         let sponsor = |object| self.gas_holder(object);
         let is_creating = [object, nested.object].contains(&registry);
-        if fee == Amount::ZERO || is_creating || sponsor(&object) == sponsor(&nested.object) { behalf } else { object }
+        if fee == Amount::ZERO || is_creating || sponsor(&object) == sponsor(&nested.object) {
+            behalf
+        } else {
+            object
+        }
     }
 
     /// Lets `enter` run a call inside this one, and takes over what it has done.
@@ -269,19 +355,27 @@ impl Call {
         nested: NestedCall,
         enter: impl FnOnce(&dyn Shard, Call) -> Called,
     ) -> Result<Outcome, Failure> {
-        self.pay(CHANGE_FUEL.saturating_mul(u64::try_from(self.changes.len()).unwrap_or(u64::MAX)), 0)?;
+        self.pay(
+            CHANGE_FUEL.saturating_mul(u64::try_from(self.changes.len()).unwrap_or(u64::MAX)),
+            0,
+        )?;
         let chain = [self.chain.as_slice(), &[self.context.object]].concat();
         if chain.len() >= CHAIN_MAX {
-            let text = format!("a chain of calls has at most {CHAIN_MAX} objects. Send a message instead");
+            let text =
+                format!("a chain of calls has at most {CHAIN_MAX} objects. Send a message instead");
             return Err(refuse(TOO_DEEP, text));
         }
         let (is_query, changes, seed) = (self.is_query, self.changes.clone(), self.context.seed);
         // Each nested call finds less fuel left, and so gets a seed of its own.
-        let seed = if is_query { seed } else { hash::hash_of(Domain::OperationSeed, &(seed, self.fuel)) };
+        let seed =
+            if is_query { seed } else { hash::hash_of(Domain::OperationSeed, &(seed, self.fuel)) };
         let (object, caller, behalf) = (nested.object, nested.caller, self.behalf_of(&nested));
-        let context = Context { object, caller, behalf, seed, amount: Amount::ZERO, ..self.context };
-        let inner = Call { is_query, chain, changes, ..Call::new(context, self.states(), self.fuel) };
-        let Called { outcome, changes, reads, fuel, bill, mut notes, requests, .. } = enter(self.objects()?, inner);
+        let context =
+            Context { object, caller, behalf, seed, amount: Amount::ZERO, ..self.context };
+        let inner =
+            Call { is_query, chain, changes, ..Call::new(context, self.states(), self.fuel) };
+        let Called { outcome, changes, reads, fuel, bill, mut notes, requests, .. } =
+            enter(self.objects()?, inner);
         notes.calls.splice(0..0, outcome.is_ok().then_some(nested));
         self.reads.extend(reads);
         self.bill.include(&bill);

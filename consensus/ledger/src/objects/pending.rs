@@ -1,7 +1,8 @@
 //! The messages that objects have sent, until their replies have run.
 //!
-//! Each has a row under the address of zeros, with the key `m`, object, number. The row counts against its sender's quota from the start with
-//! all the room that the reply will need, so no reply is ever refused.
+//! Each has a row under the address of zeros, with the key `m`, object, number. The row counts
+//! against its sender's quota from the start with all the room that the reply will need, so no
+//! reply is ever refused.
 
 use super::size::{Charge, Usage, row_cost};
 use super::state::{Bytes, States, decode, ledger_key};
@@ -9,7 +10,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
 use smt_types::{Address, PaymentId, Seq};
 
-/// The bytes that a row has at most beside the memo and the arguments of `then`: the reply, the word for a failure, and fixed fields.
+/// The bytes that a row has at most beside the memo and the arguments of `then`: the reply, the
+/// word for a failure, and fixed fields.
 const RESERVED_BYTES: usize = MAX_CREDIT_BYTES + 256;
 
 /// The bytes of the row that puts the reply into the object's queue.
@@ -20,15 +22,18 @@ const QUEUED_BYTES: usize = 144;
 pub struct Pending {
     /// Where it was sent.
     pub to: Address,
-    /// On whose behalf. What its reply costs beyond the postage counts against the rate of this address.
+    /// On whose behalf. What its reply costs beyond the postage counts against the rate of this
+    /// address.
     pub behalf: Address,
-    /// Its memo, unless that was a call. The receiver method gets it if the money comes back and there is no `then`.
+    /// Its memo, unless that was a call. The receiver method gets it if the money comes back and
+    /// there is no `then`.
     pub memo: Vec<u8>,
     /// The method that takes the reply, and the CBOR array of its further arguments.
     pub then: Option<(u32, Vec<u8>)>,
     /// The reply, once it has arrived.
     pub reply: Option<Credit>,
-    /// If its method has failed: that method, the ordinal of its first run, and the word for the failure.
+    /// If its method has failed: that method, the ordinal of its first run, and the word for the
+    /// failure.
     pub failed: Option<(u32, u64, String)>,
 }
 
@@ -45,14 +50,20 @@ pub(super) fn get(states: &States, object: &Address, number: Seq) -> Option<Pend
 }
 
 /// An object's pending messages with their numbers, oldest first.
-pub(super) fn all<'a>(states: &'a States, object: &Address) -> impl Iterator<Item = (Seq, Pending)> + use<'a> {
+pub(super) fn all<'a>(
+    states: &'a States,
+    object: &Address,
+) -> impl Iterator<Item = (Seq, Pending)> + use<'a> {
     let rows = states.with_prefix(prefix(object));
-    rows.filter_map(|(key, value)| Some((Seq(u64::from_be_bytes(*key.last_chunk()?)), decode(value)?)))
+    rows.filter_map(|(key, value)| {
+        Some((Seq(u64::from_be_bytes(*key.last_chunk()?)), decode(value)?))
+    })
 }
 
 /// The message that waits for this reply.
 pub(super) fn answered_by(states: &States, reply: &Credit) -> Option<Pending> {
-    let found = get(states, &reply.payee, reply.seq).filter(|found| found.reply.is_none() && found.to == reply.payer);
+    let found = get(states, &reply.payee, reply.seq)
+        .filter(|found| found.reply.is_none() && found.to == reply.payer);
     found.filter(|_| reply.payment == PaymentId::of_message(&reply.payee, reply.seq).reply())
 }
 
@@ -61,6 +72,7 @@ pub(super) fn charge(full: &[u8], value: &[u8]) -> Option<Charge> {
     let object = Address(*full.get(32..)?.strip_prefix(b"m")?.first_chunk()?);
     let Pending { memo, then, .. } = decode(value)?;
     let own = memo.len().saturating_add(then.map_or(0, |(_, arguments)| arguments.len()));
-    let messages = row_cost(full.len(), own.saturating_add(RESERVED_BYTES)).saturating_add(row_cost(0, QUEUED_BYTES));
+    let messages = row_cost(full.len(), own.saturating_add(RESERVED_BYTES))
+        .saturating_add(row_cost(0, QUEUED_BYTES));
     Some((object, Usage { messages, ..Usage::default() }))
 }

@@ -9,31 +9,42 @@ const STEPS: u64 = 16;
 /// Most units that a memo can name: it has room for five digits.
 pub const MAX_MEMO_UNITS: u32 = 99_999;
 
-/// How many of `wanted` units `amount` buys in a shard where `in_use` are taken, and what they cost. Unit number n of a shard costs
-/// `unit_price << (16 × n / units_max)`.
-pub(super) fn purchase(prices: &Prices, in_use: u32, wanted: u32, amount: Amount) -> Option<(u32, Amount)> {
+/// How many of `wanted` units `amount` buys in a shard where `in_use` are taken, and what they
+/// cost. Unit number n of a shard costs `unit_price << (16 × n / units_max)`.
+pub(super) fn purchase(
+    prices: &Prices,
+    in_use: u32,
+    wanted: u32,
+    amount: Amount,
+) -> Option<(u32, Amount)> {
     let (mut count, mut left) = (0u32, amount.0);
     for step in 0..STEPS {
         let end = step.checked_add(1)?.checked_mul(prices.units_max.into())?.div_ceil(STEPS);
         let offered = u32::try_from(end).ok()?.saturating_sub(in_use.checked_add(count)?);
         let Some(price) = prices.unit_price.0.checked_mul(1 << step) else { break };
-        let affordable = left.checked_div(price).and_then(|units| u32::try_from(units).ok()).unwrap_or(u32::MAX);
+        let affordable =
+            left.checked_div(price).and_then(|units| u32::try_from(units).ok()).unwrap_or(u32::MAX);
         let bought = offered.min(wanted.checked_sub(count)?).min(affordable);
-        (count, left) = (count.checked_add(bought)?, left.checked_sub(price.checked_mul(bought.into())?)?);
+        (count, left) =
+            (count.checked_add(bought)?, left.checked_sub(price.checked_mul(bought.into())?)?);
     }
     Some((count, amount.checked_sub(Amount(left))?))
 }
 
-/// The deposit for `count` more units in a shard where `in_use` are taken. `None` if the shard has fewer left, or if no amount is that large.
+/// The deposit for `count` more units in a shard where `in_use` are taken. `None` if the shard has
+/// fewer left, or if no amount is that large.
 #[must_use]
 pub fn price_of(prices: &Prices, in_use: u32, count: u32) -> Option<Amount> {
-    purchase(prices, in_use, count, Amount(u64::MAX)).filter(|(bought, _)| *bought == count).map(|(_, cost)| cost)
+    purchase(prices, in_use, count, Amount(u64::MAX))
+        .filter(|(bought, _)| *bought == count)
+        .map(|(_, cost)| cost)
 }
 
-/// The memo of a payment to the registry that buys storage for `holder`: until its quota has `units`, or else for the whole amount.
+/// The memo of a payment to the registry that buys storage for `holder`: until its quota has
+/// `units`, or else for the whole amount.
 ///
-/// It is the address without its prefix, with which it might not fit, and then a space and the units. The checksum stays, so a mistyped
-/// memo buys nothing.
+/// It is the address without its prefix, with which it might not fit, and then a space and the
+/// units. The checksum stays, so a mistyped memo buys nothing.
 #[must_use]
 pub fn funding_memo(holder: &Address, units: Option<u32>) -> String {
     let text = holder.to_bech32(Hrp::Main);
@@ -55,8 +66,8 @@ pub(super) enum Goods {
     Gas,
 }
 
-/// Reads either memo. The checksum may be that of any prefix. The memos `storage` and `gas` buy for the payer, which spares a program
-/// from writing its own address.
+/// Reads either memo. The checksum may be that of any prefix. The memos `storage` and `gas` buy for
+/// the payer, which spares a program from writing its own address.
 pub(super) fn read_memo(memo: &str, payer: Address) -> Option<(Address, Goods)> {
     let (address, goods) = match memo.split_once(' ') {
         Some((address, "gas")) => (address, Goods::Gas),
@@ -77,9 +88,14 @@ mod tests {
     #[test]
     fn the_price_doubles_with_each_sixteenth_and_never_overflows() {
         let prices = Prices { fee: Amount(1), unit_price: Amount(3), units_max: 100 };
-        for (in_use, count) in (0..=100u32).flat_map(|in_use| (0..=101u32).map(move |count| (in_use, count))) {
+        for (in_use, count) in
+            (0..=100u32).flat_map(|in_use| (0..=101u32).map(move |count| (in_use, count)))
+        {
             let each = (in_use..in_use + count).map(|unit| 3u64 << (16 * unit / 100));
-            assert_eq!(price_of(&prices, in_use, count), (in_use + count <= 100).then(|| Amount(each.sum())));
+            assert_eq!(
+                price_of(&prices, in_use, count),
+                (in_use + count <= 100).then(|| Amount(each.sum()))
+            );
         }
         assert_eq!(purchase(&prices, 0, u32::MAX, Amount(32)), Some((8, Amount(27))));
         let dear = Prices { unit_price: Amount(u64::MAX / 8), ..prices };
@@ -99,8 +115,14 @@ mod tests {
             (memo.len(), read_memo(&memo)),
             (MAX_MEMO_BYTES, Some((holder, Goods::Storage(Some(MAX_MEMO_UNITS)))))
         );
-        assert_eq!(read_memo(&holder.to_bech32(Hrp::Dev)["smtdev1".len()..]), Some((holder, Goods::Storage(None))));
-        assert_eq!(read_memo(&holder.to_bech32(Hrp::Test)["smttest1".len()..]), Some((holder, Goods::Storage(None))));
+        assert_eq!(
+            read_memo(&holder.to_bech32(Hrp::Dev)["smtdev1".len()..]),
+            Some((holder, Goods::Storage(None)))
+        );
+        assert_eq!(
+            read_memo(&holder.to_bech32(Hrp::Test)["smttest1".len()..]),
+            Some((holder, Goods::Storage(None)))
+        );
         assert_eq!(read_memo(&memo.replacen('q', "p", 1)), None);
     }
 }

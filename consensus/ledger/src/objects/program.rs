@@ -16,7 +16,8 @@ pub trait Program: Send + Sync {
     /// What it offers: see [`Description`](super::Description).
     fn description(&self) -> &str;
 
-    /// Whether operations, messages and other objects may call a method. Only the ledger calls `init`, the upgrade, the receiver and the methods for replies.
+    /// Whether operations, messages and other objects may call a method. Only the ledger calls
+    /// `init`, the upgrade, the receiver and the methods for replies.
     fn offers(&self, method: u32) -> bool {
         method != UPGRADE
     }

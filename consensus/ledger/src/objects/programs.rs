@@ -8,15 +8,17 @@ use smt_types::operation::Failure;
 use smt_types::{Digest, Rules};
 use std::sync::Arc;
 
-/// Fuel of publishing a module, and for each of its bytes. It covers compiling twice: for the check, and when the program enters the state.
+/// Fuel of publishing a module, and for each of its bytes. It covers compiling twice: for the
+/// check, and when the program enters the state.
 const PUBLISH_FUEL: u64 = 1_600_000;
 const PUBLISH_BYTE_FUEL: u64 = 100;
 
-/// Compiled modules by hash. Like the state that it belongs to, a copy costs nothing and stays as it is. A module is freed with the last
-/// copy that has it.
+/// Compiled modules by hash. Like the state that it belongs to, a copy costs nothing and stays as
+/// it is. A module is freed with the last copy that has it.
 #[derive(Clone, Debug)]
 pub(crate) struct Programs {
-    /// A later release can accept more modules under higher rules. So far all rules accept the same.
+    /// A later release can accept more modules under higher rules. So far all rules accept the
+    /// same.
     pub(super) rules: Rules,
     compiled: OrdMap<Digest, Arc<Module>>,
 }
@@ -30,13 +32,19 @@ impl Programs {
         self.compiled.get(program).cloned()
     }
 
-    /// Takes the fuel of publishing a module, and checks that it compiles and starts. Nothing is kept, because the call can still fail.
+    /// Takes the fuel of publishing a module, and checks that it compiles and starts. Nothing is
+    /// kept, because the call can still fail.
     ///
     /// # Errors
-    /// Out of fuel, or `bad_module`. The engine's own explanation goes into the call's log, to which no cut commits.
+    /// Out of fuel, or `bad_module`. The engine's own explanation goes into the call's log, to
+    /// which no cut commits.
     pub(super) fn check(&self, call: &mut Call, bytes: &[u8]) -> Result<(), Failure> {
         let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
-        call.spend(Expense::Host, PUBLISH_BYTE_FUEL.saturating_mul(length).saturating_add(PUBLISH_FUEL), 0)?;
+        call.spend(
+            Expense::Host,
+            PUBLISH_BYTE_FUEL.saturating_mul(length).saturating_add(PUBLISH_FUEL),
+            0,
+        )?;
         let module = Module::new(bytes).map_err(|defect| defect.refusal(call))?;
         call.pay(module.start_fuel, 0)?;
         module.try_start().map_err(|defect| defect.refusal(call))

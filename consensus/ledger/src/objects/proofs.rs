@@ -1,9 +1,10 @@
 //! Poseidon and the verification of Groth16 proofs, for programs.
 //!
-//! Both take their fuel before they work, and refuse numbers that are not below the modulus. Otherwise one nullifier would have several
-//! forms, and a program would accept each of them once.
+//! Both take their fuel before they work, and refuse numbers that are not below the modulus.
+//! Otherwise one nullifier would have several forms, and a program would accept each of them once.
 
-// The SDK is copied into developers' projects, so the file that both need lies there. A change of it changes the network's rules.
+// The SDK is copied into developers' projects, so the file that both need lies there. A change of
+// it changes the network's rules.
 #[path = "../../../../sdk/object/src/zk/groth16.rs"]
 #[allow(dead_code, unreachable_pub, reason = "the SDK exports it")]
 #[expect(clippy::arithmetic_side_effects, reason = "group operations do not overflow")]
@@ -27,7 +28,8 @@ pub(super) const INPUT_FUEL: u64 = 1_000;
 pub(super) const INPUT_BIT_FUEL: u64 = 200;
 
 thread_local! {
-    /// The last valid key, with its bytes. It changes neither a verdict nor the fuel, which pays for a new key in every call.
+    /// The last valid key, with its bytes. It changes neither a verdict nor the fuel, which pays
+    /// for a new key in every call.
     static LAST_KEY: Cell<Option<(Vec<u8>, PreparedKey)>> = const { Cell::new(None) };
 }
 
@@ -36,13 +38,23 @@ impl Call {
     pub(super) fn poseidon(&mut self, inputs: &[[u8; 32]]) -> Result<Field, Failure> {
         let width = (inputs.len().min(MAX_INPUTS) as u64).saturating_add(1);
         self.spend(Expense::Proof, POSEIDON_FUEL.saturating_mul(width), size_of_val(inputs))?;
-        let refusal =
-            || refuse("bad_element", format!("Poseidon takes 1 to {MAX_INPUTS} inputs, not {}", inputs.len()));
+        let refusal = || {
+            refuse(
+                "bad_element",
+                format!("Poseidon takes 1 to {MAX_INPUTS} inputs, not {}", inputs.len()),
+            )
+        };
         poseidon_slice(&elements(inputs)?).ok_or_else(refusal)
     }
 
-    /// Whether `proof` is valid under `key` for these public inputs. A malformed proof is not valid, but a malformed key ends the call.
-    pub(super) fn groth16_verify(&mut self, key: &[u8], proof: &[u8], inputs: &[[u8; 32]]) -> Result<bool, Failure> {
+    /// Whether `proof` is valid under `key` for these public inputs. A malformed proof is not
+    /// valid, but a malformed key ends the call.
+    pub(super) fn groth16_verify(
+        &mut self,
+        key: &[u8],
+        proof: &[u8],
+        inputs: &[[u8; 32]],
+    ) -> Result<bool, Failure> {
         let bits: u64 = inputs.as_flattened().iter().map(|byte| u64::from(byte.count_ones())).sum();
         self.spend(Expense::Proof, PROOF_FUEL, key.len().saturating_add(proof.len()))?;
         self.pay(INPUT_FUEL.saturating_mul(inputs.len() as u64), size_of_val(inputs))?;
@@ -63,6 +75,11 @@ fn verify(key: &[u8], proof: &[u8], inputs: &[Fr]) -> Result<bool, String> {
 }
 
 fn elements(inputs: &[[u8; 32]]) -> Result<Vec<Field>, Failure> {
-    let refusal = |index| refuse("bad_element", format!("input {index} is not below the modulus of BN254"));
-    inputs.iter().enumerate().map(|(index, input)| Field::from_bytes(*input).map_err(|_| refusal(index))).collect()
+    let refusal =
+        |index| refuse("bad_element", format!("input {index} is not below the modulus of BN254"));
+    inputs
+        .iter()
+        .enumerate()
+        .map(|(index, input)| Field::from_bytes(*input).map_err(|_| refusal(index)))
+        .collect()
 }

@@ -1,7 +1,8 @@
 //! Who pays for the storage of a program.
 //!
-//! Its publisher does, and that covers the publisher's own objects. Every other object pays for the whole program again, from its own
-//! quota. So a publisher can always withdraw. The program then has no publisher, and stays until its last object has gone (`charges.rs`).
+//! Its publisher does, and that covers the publisher's own objects. Every other object pays for the
+//! whole program again, from its own quota. So a publisher can always withdraw. The program then
+//! has no publisher, and stays until its last object has gone (`charges.rs`).
 
 use super::call::Call;
 use super::failure::refuse;
@@ -17,14 +18,25 @@ impl Call {
         Ok(self.read(&program_key(program))?.and_then(|bytes| decode(&bytes)))
     }
 
-    /// The bytes that a program takes of an object's quota: none if the key `covered_by` has published it.
-    pub(super) fn program_bytes(&mut self, program: &Digest, covered_by: Option<Address>) -> Result<u64, Failure> {
-        let unknown = || refuse("unknown_program", format!("program {program} was not published here"));
+    /// The bytes that a program takes of an object's quota: none if the key `covered_by` has
+    /// published it.
+    pub(super) fn program_bytes(
+        &mut self,
+        program: &Digest,
+        covered_by: Option<Address>,
+    ) -> Result<u64, Failure> {
+        let unknown =
+            || refuse("unknown_program", format!("program {program} was not published here"));
         let Published { uploader, length, .. } = self.published(program)?.ok_or_else(unknown)?;
-        Ok(if covered_by == Some(uploader) { 0 } else { program_cost(usize::try_from(length).unwrap_or(usize::MAX)) })
+        Ok(if covered_by == Some(uploader) {
+            0
+        } else {
+            program_cost(usize::try_from(length).unwrap_or(usize::MAX))
+        })
     }
 
-    /// Moves a program into the quota of another publisher, or with the address of zeros into nobody's.
+    /// Moves a program into the quota of another publisher, or with the address of zeros into
+    /// nobody's.
     pub(super) fn change_publisher(
         &mut self,
         program: &Digest,
@@ -40,16 +52,22 @@ impl Call {
         self.write(&program_key(program), Some(&Published { uploader, ..old }.to_bytes()))
     }
 
-    /// Takes a program, and all parts that the caller has uploaded of it, out of the caller's quota.
+    /// Takes a program, and all parts that the caller has uploaded of it, out of the caller's
+    /// quota.
     pub(super) fn remove_program(&mut self, program: &Digest) -> Result<(), Failure> {
         let caller = self.context.caller;
-        if let Some(published) = self.published(program)?.filter(|published| published.uploader == caller) {
+        if let Some(published) =
+            self.published(program)?.filter(|published| published.uploader == caller)
+        {
             match self.tallied(&users_key(program))? {
                 Users { covered: 0, paying: 0 } => self.write(&program_key(program), None)?,
-                Users { covered: 0, .. } => self.change_publisher(program, published, Address::default())?,
+                Users { covered: 0, .. } => {
+                    self.change_publisher(program, published, Address::default())?
+                }
                 Users { covered, .. } => {
                     let text = format!(
-                        "objects of yours still run this program ({covered}): remove them first, or hand them over"
+                        "objects of yours still run this program ({covered}): remove them first, \
+                         or hand them over"
                     );
                     return Err(refuse("in_use", text));
                 }
@@ -59,7 +77,10 @@ impl Call {
             self.write(&part_key(program, &caller, number), None)?;
         }
         if self.changes.is_empty() {
-            return Err(refuse("unknown_program", format!("this key has uploaded no part of program {program}")));
+            return Err(refuse(
+                "unknown_program",
+                format!("this key has uploaded no part of program {program}"),
+            ));
         }
         Ok(())
     }

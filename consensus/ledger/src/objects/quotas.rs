@@ -33,8 +33,8 @@ impl LiveObjects {
 
     /// The weight of an object or a key when the shard's capacity is shared. It is at least 1.
     ///
-    /// All purchases wait in the registry's one queue, and each has cost a fee. So it weighs as much as its space, and cheap payments cannot
-    /// clog it in a busy shard.
+    /// All purchases wait in the registry's one queue, and each has cost a fee. So it weighs as
+    /// much as its space, and cheap payments cannot clog it in a busy shard.
     #[must_use]
     pub fn units(&self, holder: &Address) -> u32 {
         if *holder == self.registry && self.limits.prices.is_some() {
@@ -61,8 +61,10 @@ impl LiveObjects {
         records::uploads(&self.registry, &self.states, uploader, limit)
     }
 
-    /// Counts all rows again. Each holder's usage must be the cost of its rows and fit its quota, the units must add up and stay below the cap,
-    /// the registry's balance must hold all deposits and the price of all gas, and each object's account its balance. `account`: a balance at the newest cut.
+    /// Counts all rows again. Each holder's usage must be the cost of its rows and fit its quota,
+    /// the units must add up and stay below the cap, the registry's balance must hold all deposits
+    /// and the price of all gas, and each object's account its balance. `account`: a balance at the
+    /// newest cut.
     ///
     /// Cost: reads every row.
     ///
@@ -77,56 +79,88 @@ impl LiveObjects {
                 users.entry(program).or_default().count(bytes, 1);
             }
         }
-        let exists = |holder: &Address| !holder.is_object() || self.has(holder) || self.instance(holder).is_some();
+        let exists = |holder: &Address| {
+            !holder.is_object() || self.has(holder) || self.instance(holder).is_some()
+        };
         for (holder, (_, usage)) in &tally.0 {
             let (bytes, capacity) = (usage.bytes(), self.capacity(holder));
             require(exists(holder), || format!("{holder:?} has rows, and is no object"))?;
             require(bytes <= capacity, || format!("{holder:?} uses {bytes} bytes of {capacity}"))?;
         }
         for program in users.keys() {
-            let is_there = self.states.contains_key(full_key(&self.registry, &program_key(program)).as_slice());
+            let is_there = self
+                .states
+                .contains_key(full_key(&self.registry, &program_key(program)).as_slice());
             require(is_there, || format!("an object runs {program}, which is not published"))?;
         }
-        let users = users.iter().map(|(program, count)| (users_key(program), Some(count.to_bytes().into())));
+        let users = users
+            .iter()
+            .map(|(program, count)| (users_key(program), Some(count.to_bytes().into())));
         let counted: BTreeMap<Bytes, Option<Bytes>> = tally.rows().chain(users).collect();
         let stored = self.ledger_rows(b'b').chain(self.ledger_rows(b'p'));
-        let stored: BTreeMap<Bytes, Option<Bytes>> = stored.map(|(key, row)| (key.into(), Some(row.into()))).collect();
-        if let Some(key) = counted.keys().chain(stored.keys()).find(|key| counted.get(*key) != stored.get(*key)) {
-            return Err(format!("the row {key:?} has {:?}, counted is {:?}", stored.get(key), counted.get(key)));
+        let stored: BTreeMap<Bytes, Option<Bytes>> =
+            stored.map(|(key, row)| (key.into(), Some(row.into()))).collect();
+        if let Some(key) =
+            counted.keys().chain(stored.keys()).find(|key| counted.get(*key) != stored.get(*key))
+        {
+            return Err(format!(
+                "the row {key:?} has {:?}, counted is {:?}",
+                stored.get(key),
+                counted.get(key)
+            ));
         }
-        let holders = |kind| self.ledger_rows(kind).filter_map(|(key, _)| key.get(33..)?.try_into().ok().map(Address));
+        let holders = |kind| {
+            self.ledger_rows(kind)
+                .filter_map(|(key, _)| key.get(33..)?.try_into().ok().map(Address))
+        };
         let (mut units, mut deposits) = (0u64, 0u128);
         for holder in holders(b'u') {
             require(exists(&holder), || format!("{holder:?} has a quota, and is no object"))?;
             let quota = self.quota(&holder);
-            (units, deposits) =
-                (units.saturating_add(quota.units.into()), deposits.saturating_add(quota.deposit.0.into()));
+            (units, deposits) = (
+                units.saturating_add(quota.units.into()),
+                deposits.saturating_add(quota.deposit.0.into()),
+            );
         }
-        let (in_use, cap) = (self.units_in_use(), storage.prices.map_or(0, |prices| prices.units_max));
+        let (in_use, cap) =
+            (self.units_in_use(), storage.prices.map_or(0, |prices| prices.units_max));
         let is_right = units == u64::from(in_use) && in_use <= cap;
-        require(is_right, || format!("quotas have {units} units, {in_use} are on record, and the cap is {cap}"))?;
+        require(is_right, || {
+            format!("quotas have {units} units, {in_use} are on record, and the cap is {cap}")
+        })?;
         let held = queue::counters(&self.states, &self.registry).balance;
         // Amounts are in fractions of a base unit here, so that nothing is rounded.
-        let mut owed =
-            deposits.saturating_mul(FEE_GAS.into()).saturating_add(size::value(self.states.get(&fraction_key())));
+        let mut owed = deposits
+            .saturating_mul(FEE_GAS.into())
+            .saturating_add(size::value(self.states.get(&fraction_key())));
         for holder in holders(b'g') {
             require(exists(&holder), || format!("{holder:?} has gas, and is no object"))?;
-            owed =
-                owed.saturating_add(u128::from(self.gas(&holder).balance).saturating_mul(self.limits.fee().0.into()));
+            owed = owed.saturating_add(
+                u128::from(self.gas(&holder).balance).saturating_mul(self.limits.fee().0.into()),
+            );
         }
         let owed = owed.div_ceil(FEE_GAS.into());
-        require(u128::from(held.0) >= owed, || format!("the registry has {held} for deposits and gas of {owed}"))?;
+        require(u128::from(held.0) >= owed, || {
+            format!("the registry has {held} for deposits and gas of {owed}")
+        })?;
         let is_message = |queued: &Queued| matches!(queued.source, Source::Message(_));
-        let queued = self.ledger_rows(b'q').filter_map(|(_, row)| decode(row)).filter(is_message).count();
+        let queued =
+            self.ledger_rows(b'q').filter_map(|(_, row)| decode(row)).filter(is_message).count();
         let indexed = queue::messages(&self.states).count();
-        require(queued == indexed, || format!("the queues have {queued} messages, and their index has {indexed}"))?;
+        require(queued == indexed, || {
+            format!("the queues have {queued} messages, and their index has {indexed}")
+        })?;
         holders(b'c').try_for_each(|object| {
             let (Counters { balance, pending, .. }, account) =
                 (queue::counters(&self.states, &object), account(&object));
             let counted = self.pending_messages(&object).count();
-            require(counted == pending as usize, || format!("{object:?} has miscounted its messages"))?;
+            require(counted == pending as usize, || {
+                format!("{object:?} has miscounted its messages")
+            })?;
             require(exists(&object), || format!("{object:?} has counters, and is no object"))?;
-            require(balance <= account, || format!("{object:?} can spend {balance}, and its account has {account}"))
+            require(balance <= account, || {
+                format!("{object:?} can spend {balance}, and its account has {account}")
+            })
         })
     }
 

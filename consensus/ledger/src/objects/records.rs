@@ -21,7 +21,8 @@ pub(super) const PARTS_MAX: u32 = 17;
 /// What the keys of all instances begin with.
 const OBJECT: &[u8] = b"object\0";
 
-/// Who has uploaded a program, in how many parts, and its length. The uploader is the address of zeros once the publisher has withdrawn.
+/// Who has uploaded a program, in how many parts, and its length. The uploader is the address of
+/// zeros once the publisher has withdrawn.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Published {
     pub(super) uploader: Address,
@@ -47,7 +48,8 @@ pub fn object_key(object: &Address) -> Vec<u8> {
     [OBJECT, &object.0].concat()
 }
 
-/// Among all states: key of an object's mark that an upgrade is going on. Without an object, what all these keys begin with.
+/// Among all states: key of an object's mark that an upgrade is going on. Without an object, what
+/// all these keys begin with.
 pub(crate) fn upgrade_key(registry: &Address, object: &[u8]) -> Vec<u8> {
     full_key(registry, &key("upgrade", &[object]))
 }
@@ -75,16 +77,24 @@ pub(crate) fn program_prefix(registry: &Address) -> Vec<u8> {
 pub(crate) fn module(registry: &Address, states: &States, program: &Digest) -> Option<Vec<u8>> {
     let get = |key: Vec<u8>| states.get(full_key(registry, &key).as_slice());
     let published: Published = decode(get(program_key(program))?)?;
-    let parts: Option<Vec<&[u8]>> =
-        (0..published.parts).map(|number| get(part_key(program, &published.uploader, number))).collect();
+    let parts: Option<Vec<&[u8]>> = (0..published.parts)
+        .map(|number| get(part_key(program, &published.uploader, number)))
+        .collect();
     Some(parts?.concat())
 }
 
 /// The first `limit` programs of which a key has uploaded parts, published or not.
-pub(super) fn uploads(registry: &Address, states: &States, uploader: &Address, limit: usize) -> Vec<Digest> {
+pub(super) fn uploads(
+    registry: &Address,
+    states: &States,
+    uploader: &Address,
+    limit: usize,
+) -> Vec<Digest> {
     let prefix = full_key(registry, &key("part", &[&uploader.0]));
     let rows = states.starting_at(&prefix);
-    let programs = rows.map_while(|(key, _)| key.strip_prefix(prefix.as_slice())?.first_chunk().copied().map(Digest));
+    let programs = rows.map_while(|(key, _)| {
+        key.strip_prefix(prefix.as_slice())?.first_chunk().copied().map(Digest)
+    });
     let mut last = None;
     programs.filter(|program| last.replace(*program) != Some(*program)).take(limit).collect()
 }
@@ -94,10 +104,16 @@ pub(super) fn uploads(registry: &Address, states: &States, uploader: &Address, l
 pub fn program_cost(length: usize) -> u64 {
     let (name, nobody) = (Digest::ZERO, Address::default());
     let row = |key: &[u8], value: usize| row_cost(full_key(&nobody, key).len(), value);
-    let part = |start: usize| row(&part_key(&name, &nobody, 0), length.saturating_sub(start).min(PART_BYTES));
+    let part = |start: usize| {
+        row(&part_key(&name, &nobody, 0), length.saturating_sub(start).min(PART_BYTES))
+    };
     let published = row(&program_key(&name), Published::default().to_bytes().len());
     let compiled = compiled_cost(u64::try_from(length).unwrap_or(u64::MAX));
-    (0..length).step_by(PART_BYTES).map(part).chain([published, compiled]).fold(0, u64::saturating_add)
+    (0..length)
+        .step_by(PART_BYTES)
+        .map(part)
+        .chain([published, compiled])
+        .fold(0, u64::saturating_add)
 }
 
 /// What a row of the registry is about.
@@ -129,8 +145,12 @@ pub(super) fn charge(key: &[u8], value: &[u8], cost: u64) -> Option<Charge> {
         }
         b"object" => {
             let instance: Instance = decode(value)?;
-            let bytes = instance.programs().map(|(_, bytes)| bytes).fold(OBJECT_BYTES, u64::saturating_add);
-            let reserved = instance.upgrade.filter(|upgrade| !upgrade.is_open()).map_or(0, |upgrade| upgrade.reserved);
+            let bytes =
+                instance.programs().map(|(_, bytes)| bytes).fold(OBJECT_BYTES, u64::saturating_add);
+            let reserved = instance
+                .upgrade
+                .filter(|upgrade| !upgrade.is_open())
+                .map_or(0, |upgrade| upgrade.reserved);
             Some((address(rest.get(1..)?)?, Usage { reserved, ..other(bytes) }))
         }
         _ => None,
@@ -139,20 +159,29 @@ pub(super) fn charge(key: &[u8], value: &[u8], cost: u64) -> Option<Charge> {
     charge.filter(|(holder, _)| *holder != Address::default())
 }
 
-/// The programs that a row of all states keeps from being deleted, with the bytes that it pays for each. Only an instance has any.
+/// The programs that a row of all states keeps from being deleted, with the bytes that it pays for
+/// each. Only an instance has any.
 pub(super) fn programs_used(
     registry: &Address,
     full: &[u8],
     value: &[u8],
 ) -> impl Iterator<Item = (Digest, u64)> + use<> {
     let is_instance = full.strip_prefix(&registry.0[..]).is_some_and(|key| key.starts_with(OBJECT));
-    is_instance.then(|| decode::<Instance>(value)).flatten().into_iter().flat_map(|instance| instance.programs())
+    is_instance
+        .then(|| decode::<Instance>(value))
+        .flatten()
+        .into_iter()
+        .flat_map(|instance| instance.programs())
 }
 
 /// The keys of all rows of a program, if it has no publisher.
 pub(super) fn abandoned(registry: &Address, states: &States, program: &Digest) -> Vec<Vec<u8>> {
     let (nobody, own) = (Address::default(), full_key(registry, &program_key(program)));
-    let published = states.get(&own).and_then(decode::<Published>).filter(|published| published.uploader == nobody);
+    let published = states
+        .get(&own)
+        .and_then(decode::<Published>)
+        .filter(|published| published.uploader == nobody);
     let part = |number| full_key(registry, &part_key(program, &nobody, number));
-    published.map_or_else(Vec::new, |published| (0..published.parts).map(part).chain([own]).collect())
+    published
+        .map_or_else(Vec::new, |published| (0..published.parts).map(part).chain([own]).collect())
 }

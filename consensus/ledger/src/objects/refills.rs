@@ -1,4 +1,5 @@
-//! The registry's work on gas: it sells gas, moves it between holders, buys it back, and records an object's rates.
+//! The registry's work on gas: it sells gas, moves it between holders, buys it back, and records an
+//! object's rates.
 //!
 //! The price of all gas that has not been spent is part of the registry's balance.
 
@@ -16,28 +17,38 @@ fn too_much() -> Failure {
 }
 
 impl Call {
-    /// The holder of the gas that a key or an object uses, even one that this operation has just created.
+    /// The holder of the gas that a key or an object uses, even one that this operation has just
+    /// created.
     pub(super) fn gas_holder(&self, address: &Address) -> Address {
         gas::sponsor_among(|object| self.instance(&self.context.registry, object), address).0
     }
 
     /// Buys gas for `holder` with an amount that the caller has paid.
-    pub(super) fn buy_gas(&mut self, prices: &Prices, holder: &Address, amount: Amount) -> Result<(), Failure> {
+    pub(super) fn buy_gas(
+        &mut self,
+        prices: &Prices,
+        holder: &Address,
+        amount: Amount,
+    ) -> Result<(), Failure> {
         self.refill(holder, prices.gas_for(amount).ok_or_else(too_much)?)
     }
 
-    /// Moves gas from the caller's balance to that of `holder`. The caller keeps enough for any call, or two keys could pass
-    /// their gas back and forth for free.
+    /// Moves gas from the caller's balance to that of `holder`. The caller keeps enough for any
+    /// call, or two keys could pass their gas back and forth for free.
     pub(super) fn give_gas(&mut self, holder: &Address, gas: u64) -> Result<(), Failure> {
         let key = gas_key(&self.context.caller);
         let own: Gas = self.tallied(&key)?;
         let short = || {
             refuse(
                 "too_little",
-                format!("this takes {gas} gas, and the caller has {} and must keep {CALL_GAS}", own.balance),
+                format!(
+                    "this takes {gas} gas, and the caller has {} and must keep {CALL_GAS}",
+                    own.balance
+                ),
             )
         };
-        let balance = own.balance.checked_sub(gas).filter(|left| *left >= CALL_GAS).ok_or_else(short)?;
+        let balance =
+            own.balance.checked_sub(gas).filter(|left| *left >= CALL_GAS).ok_or_else(short)?;
         self.set_row(key, size::row(&Gas { balance, ..own }))?;
         self.refill(holder, gas)
     }
@@ -58,10 +69,16 @@ impl Call {
         self.set_row(gas_key(&holder), size::row(&row))
     }
 
-    /// Gives up all gas of `holder`, and pays its price to the caller. Returns what the caller gets.
-    pub(super) fn release_gas(&mut self, prices: &Prices, holder: &Address) -> Result<Amount, Failure> {
+    /// Gives up all gas of `holder`, and pays its price to the caller. Returns what the caller
+    /// gets.
+    pub(super) fn release_gas(
+        &mut self,
+        prices: &Prices,
+        holder: &Address,
+    ) -> Result<Amount, Failure> {
         let row: Gas = self.tallied(&gas_key(holder))?;
-        let price = u128::from(row.balance).saturating_mul(prices.fee.0.into()).checked_div(FEE_GAS.into());
+        let price =
+            u128::from(row.balance).saturating_mul(prices.fee.0.into()).checked_div(FEE_GAS.into());
         let price = Amount(price.and_then(|price| price.try_into().ok()).ok_or_else(too_much)?);
         if price <= prices.fee {
             return Err(refuse("too_little", "the gas is not worth the fee of its payment"));
@@ -71,7 +88,12 @@ impl Call {
     }
 
     /// Sets what an object spends on its callers.
-    pub(super) fn set_rates(&mut self, object: &Address, is_sealed: bool, rates: Rates) -> Result<(), Failure> {
+    pub(super) fn set_rates(
+        &mut self,
+        object: &Address,
+        is_sealed: bool,
+        rates: Rates,
+    ) -> Result<(), Failure> {
         let holder = self.gas_holder(object);
         if holder != *object {
             return Err(refuse(
@@ -96,7 +118,8 @@ impl Call {
         Ok(self.tallied::<Gas>(&key)?.balance)
     }
 
-    /// In a program's call: names a member of its object, or dismisses one. Naming a member again does not renew its rate.
+    /// In a program's call: names a member of its object, or dismisses one. Naming a member again
+    /// does not renew its rate.
     pub(super) fn name_member(&mut self, member: &Address, is_member: bool) -> Result<(), Failure> {
         self.act(WRITE_FUEL, size_of::<Address>())?;
         let key = member_key(&self.context.object, member);

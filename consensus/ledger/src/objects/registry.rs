@@ -1,7 +1,8 @@
 //! The built-in program through which clients publish programs, and create and upgrade objects.
 //!
-//! A module does not fit into one operation, so it is uploaded in parts. Its hash identifies it. `registry.json` describes the methods, and
-//! `records.rs` the state. On a network with prices, a payment to the registry buys storage (`deposits.rs`) or gas (`refills.rs`).
+//! A module does not fit into one operation, so it is uploaded in parts. Its hash identifies it.
+//! `registry.json` describes the methods, and `records.rs` the state. On a network with prices, a
+//! payment to the registry buys storage (`deposits.rs`) or gas (`refills.rs`).
 
 use super::bill::Expense;
 use super::built_in::{answer, read};
@@ -24,11 +25,13 @@ use smt_types::operation::{Failure, Outcome};
 pub use smt_types::registry::RegistryMethod;
 use smt_types::{Address, Amount, Canonical, Digest, Domain, Prices, ShardAddress, hash};
 
-/// Fuel of comparing two versions, for each byte of their descriptions, and for each scheduled call.
+/// Fuel of comparing two versions, for each byte of their descriptions, and for each scheduled
+/// call.
 const COMPARE_FUEL: usize = 64;
 const SCHEDULED_FUEL: usize = 200;
 
-/// Most fuel that a call of the registry may have: compiling the longest module takes up to 57 million.
+/// Most fuel that a call of the registry may have: compiling the longest module takes up to 57
+/// million.
 pub const MAX_REGISTRY_FUEL: u64 = 60_000_000;
 
 /// The method that takes payments.
@@ -58,7 +61,10 @@ impl Registry {
 
     fn upload(call: &mut Call, program: Digest, number: u32, part: &[u8]) -> Outcome {
         if number >= PARTS_MAX || part.is_empty() || part.len() > PART_BYTES {
-            return Err(refuse("bad_part", format!("a module has up to {PARTS_MAX} parts of 1 to {PART_BYTES} bytes")));
+            return Err(refuse(
+                "bad_part",
+                format!("a module has up to {PARTS_MAX} parts of 1 to {PART_BYTES} bytes"),
+            ));
         }
         if call.read(&program_key(&program))?.is_none() {
             let uploader = call.context.caller;
@@ -81,7 +87,9 @@ impl Registry {
         }
         for number in 0..parts {
             let part = call.read(&part_key(&program, &uploader, number))?;
-            bytes.extend(part.ok_or_else(|| refuse("part_missing", format!("part {number} was not uploaded")))?);
+            bytes.extend(part.ok_or_else(|| {
+                refuse("part_missing", format!("part {number} was not uploaded"))
+            })?);
         }
         if hash::hash(Domain::Program, &bytes) != program {
             return Err(refuse("wrong_hash", "the parts are not those of this program"));
@@ -93,8 +101,15 @@ impl Registry {
     }
 
     /// Runs the `init` of an object that has just been recorded, and answers its address.
-    fn start(&self, call: &mut Call, object: Address, program: &Digest, arguments: &[u8]) -> Outcome {
-        let has_init = self.programs.get(program).is_some_and(|module| module.description.init().is_some());
+    fn start(
+        &self,
+        call: &mut Call,
+        object: Address,
+        program: &Digest,
+        arguments: &[u8],
+    ) -> Outcome {
+        let has_init =
+            self.programs.get(program).is_some_and(|module| module.description.init().is_some());
         call.initialise(&self.storage, object, has_init, arguments)?;
         answer(&Value::Bytes(object.0.to_vec()))
     }
@@ -125,7 +140,11 @@ impl Registry {
     fn own(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
         let found = Registry::find(call, object)?;
         let is_own = found.owner == call.context.caller;
-        if is_own { Ok(found) } else { Err(refuse("not_owner", "only the object's owner may do this")) }
+        if is_own {
+            Ok(found)
+        } else {
+            Err(refuse("not_owner", "only the object's owner may do this"))
+        }
     }
 
     /// An object of the caller that is not being upgraded.
@@ -138,21 +157,28 @@ impl Registry {
     fn own_unsealed(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
         let found = Some(Registry::own_at_rest(call, object)?).filter(|found| !found.is_sealed);
         found.ok_or_else(|| {
-            refuse("sealed", "the object is sealed: it keeps its program, its storage and its gas for ever")
+            refuse(
+                "sealed",
+                "the object is sealed: it keeps its program, its storage and its gas for ever",
+            )
         })
     }
 
     fn seal(call: &mut Call, object: Address) -> Outcome {
         let found = Registry::own_at_rest(call, &object)?;
-        let instance = Instance { is_sealed: true, ancestor: found.ancestor.filter(|_| found.is_sealed), ..found };
+        let instance = Instance {
+            is_sealed: true,
+            ancestor: found.ancestor.filter(|_| found.is_sealed),
+            ..found
+        };
         call.write(&object_key(&object), Some(&instance.to_bytes()))?;
         answer(&())
     }
 
     fn hand_over(call: &mut Call, object: Address, owner: Address) -> Outcome {
         let found = Registry::own_at_rest(call, &object)?;
-        // The storage no longer goes back to an object that has created it, because that may belong to the former owner. But no owner may
-        // divert the storage of a sealed object.
+        // The storage no longer goes back to an object that has created it, because that may belong
+        // to the former owner. But no owner may divert the storage of a sealed object.
         let creator = found.creator.filter(|_| found.is_sealed);
         // The new owner must not be able to lock the deposit of the program's publisher.
         let program_bytes = call.program_bytes(&found.program, None)?;
@@ -161,7 +187,9 @@ impl Registry {
             return Err(invalid_arguments("an object cannot own itself. To give it up, seal it"));
         }
         if owner == Address::default() {
-            return Err(invalid_arguments("nobody has the address of zeros. To give an object up, seal it"));
+            return Err(invalid_arguments(
+                "nobody has the address of zeros. To give an object up, seal it",
+            ));
         }
         if owner.is_object() && owner.family() != object.family() {
             return Err(refuse(
@@ -178,25 +206,50 @@ impl Registry {
 
     fn upgrade(&self, call: &mut Call, object: Address, program: Digest) -> Outcome {
         let mut instance = Registry::own_unsealed(call, &object)?;
-        // An object counts only once among the users of a program, so an upgrade to the same one must not change who pays for it.
+        // An object counts only once among the users of a program, so an upgrade to the same one
+        // must not change who pays for it.
         let is_same = program == instance.program;
-        let program_bytes =
-            if is_same { instance.program_bytes } else { call.program_bytes(&program, Some(instance.owner))? };
-        let module =
-            |program| self.programs.get(program).ok_or_else(|| refuse("unknown_program", "the program is not here"));
+        let program_bytes = if is_same {
+            instance.program_bytes
+        } else {
+            call.program_bytes(&program, Some(instance.owner))?
+        };
+        let module = |program| {
+            self.programs
+                .get(program)
+                .ok_or_else(|| refuse("unknown_program", "the program is not here"))
+        };
         let (old, new) = (module(&instance.program)?, module(&program)?);
-        let compared = old.description().len().saturating_add(new.description().len()).saturating_mul(COMPARE_FUEL);
-        let waiting = (counters(call.states(), &object).scheduled as usize).saturating_mul(SCHEDULED_FUEL);
-        call.spend(Expense::Host, u64::try_from(compared.saturating_add(waiting)).unwrap_or(u64::MAX), 0)?;
+        let compared = old
+            .description()
+            .len()
+            .saturating_add(new.description().len())
+            .saturating_mul(COMPARE_FUEL);
+        let waiting =
+            (counters(call.states(), &object).scheduled as usize).saturating_mul(SCHEDULED_FUEL);
+        call.spend(
+            Expense::Host,
+            u64::try_from(compared.saturating_add(waiting)).unwrap_or(u64::MAX),
+            0,
+        )?;
         let mut against = new.description.against(&old.description);
         let scheduled = scheduled_methods(call.states(), &object);
-        // A developer cannot cancel the SDK's own calls, so the queue drops those when they are due.
+        // A developer cannot cancel the SDK's own calls, so the queue drops those when they are
+        // due.
         let gone = scheduled.into_iter().find(|method| *method < INIT && !new.offers(*method));
-        against.extend(gone.map(|method| format!("a call of method {method} is scheduled: keep that method")));
+        against.extend(
+            gone.map(|method| format!("a call of method {method} is scheduled: keep that method")),
+        );
         if counters(call.states(), &object).pending > 0 {
-            let replies = old.description.methods.iter().filter(|method| method.kind == MethodKind::Reply);
-            let gone = replies.map(|method| method.id).filter(|id| new.description.method(*id).is_none());
-            against.extend(gone.map(|id| format!("messages are pending: keep method {id}, which takes replies")));
+            let replies =
+                old.description.methods.iter().filter(|method| method.kind == MethodKind::Reply);
+            let gone =
+                replies.map(|method| method.id).filter(|id| new.description.method(*id).is_none());
+            against.extend(
+                gone.map(|id| {
+                    format!("messages are pending: keep method {id}, which takes replies")
+                }),
+            );
         }
         if !against.is_empty() {
             return Err(refuse("does_not_fit", against.join("; ")));
@@ -232,15 +285,20 @@ impl Registry {
 
     fn prices(&self) -> Result<Prices, Failure> {
         self.storage.prices.ok_or_else(|| {
-            refuse("no_prices", "storage and work are free on this network, so it has no units and no gas")
+            refuse(
+                "no_prices",
+                "storage and work are free on this network, so it has no units and no gas",
+            )
         })
     }
 
     /// Takes a payment. If this fails, the whole amount goes back.
     fn fund(&self, call: &mut Call, (amount, memo, _): (u64, String, bool)) -> Outcome {
         let prices = self.prices()?;
-        let usage = "the memo is an address without its prefix, and then perhaps a space and a number of units or the word `gas`";
-        let (holder, goods) = read_memo(&memo, call.context.caller).ok_or_else(|| refuse("bad_memo", usage))?;
+        let usage = "the memo is an address without its prefix, and then perhaps a space and a \
+                     number of units or the word `gas`";
+        let (holder, goods) =
+            read_memo(&memo, call.context.caller).ok_or_else(|| refuse("bad_memo", usage))?;
         match goods {
             Goods::Storage(target) => {
                 if holder.is_object() {
@@ -289,10 +347,14 @@ impl Registry {
         let counters @ Counters { balance, .. } = counters(call.states(), &object);
         check_no_pending(&counters)?;
         if balance != Amount::ZERO {
-            return Err(refuse("not_empty", format!("the object has a balance of {balance}: pay it out first")));
+            return Err(refuse(
+                "not_empty",
+                format!("the object has a balance of {balance}: pay it out first"),
+            ));
         }
         if heads(call.states(), &object).next().is_some() {
-            let text = "calls wait in the object's queue: cancel its scheduled calls, and let the others run";
+            let text = "calls wait in the object's queue: cancel its scheduled calls, and let the \
+                        others run";
             return Err(refuse("not_empty", text));
         }
         call.set_row(counters_key(&object), None)?;
@@ -305,28 +367,43 @@ impl Registry {
 impl Program for Registry {
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
         if method == FUND {
-            let (payment,) = ciborium::from_reader(arguments).map_err(|_| invalid_arguments("fund takes a payment"))?;
+            let (payment,) = ciborium::from_reader(arguments)
+                .map_err(|_| invalid_arguments("fund takes a payment"))?;
             return self.fund(call, payment);
         }
         // A nested call could change a program in the middle of its own call.
-        if !call.chain.is_empty() && ![RegistryMethod::Create as u32, RegistryMethod::Storage as u32].contains(&method)
+        if !call.chain.is_empty()
+            && ![RegistryMethod::Create as u32, RegistryMethod::Storage as u32].contains(&method)
         {
             return Err(refuse(
                 "not_allowed",
-                "a program can call only `create` and `storage` of the registry. Send a message for the others",
+                "a program can call only `create` and `storage` of the registry. Send a message \
+                 for the others",
             ));
         }
         let caller = call.context.caller;
-        let for_keys =
-            [RegistryMethod::Upload, RegistryMethod::Publish, RegistryMethod::RemoveProgram, RegistryMethod::Found];
+        let for_keys = [
+            RegistryMethod::Upload,
+            RegistryMethod::Publish,
+            RegistryMethod::RemoveProgram,
+            RegistryMethod::Found,
+        ];
         if caller.is_object() && for_keys.iter().any(|for_keys| *for_keys as u32 == method) {
-            return Err(refuse("not_allowed", "only keys publish and remove programs, and found objects"));
+            return Err(refuse(
+                "not_allowed",
+                "only keys publish and remove programs, and found objects",
+            ));
         }
         // An object of another shard has no record and no quota here.
         if !self.shard.contains(&caller) && caller.is_object() {
-            return Err(refuse("other_shard", "an object can use only the registry of its own shard"));
+            return Err(refuse(
+                "other_shard",
+                "an object can use only the registry of its own shard",
+            ));
         }
-        let hash = |value: Value| hash_of(value).ok_or_else(|| invalid_arguments("programs and objects have 32 bytes"));
+        let hash = |value: Value| {
+            hash_of(value).ok_or_else(|| invalid_arguments("programs and objects have 32 bytes"))
+        };
         match method {
             1 => {
                 let usage = "upload takes [program, number, part]: bytes, a number, bytes";
@@ -340,16 +417,19 @@ impl Program for Registry {
                 self.publish(call, Digest(hash(program)?), parts)
             }
             3 => {
-                let usage =
-                    "create takes [program], [program, arguments] or [program, arguments, near], all of them bytes";
-                let alone = read(arguments, 1, usage).map(|(program,)| (program, Value::from(NO_ARGUMENTS)));
-                let two =
-                    alone.or_else(|_| read(arguments, 2, usage)).map(|(program, arguments)| (program, arguments, None));
+                let usage = "create takes [program], [program, arguments] or [program, arguments, \
+                             near], all of them bytes";
+                let alone = read(arguments, 1, usage)
+                    .map(|(program,)| (program, Value::from(NO_ARGUMENTS)));
+                let two = alone
+                    .or_else(|_| read(arguments, 2, usage))
+                    .map(|(program, arguments)| (program, arguments, None));
                 let (program, arguments, near): (Value, Value, Option<Value>) =
                     two.or_else(|_| read(arguments, 3, usage))?;
                 let arguments = arguments.into_bytes().map_err(|_| invalid_arguments(usage))?;
                 let program = Digest(hash(program)?);
-                let object = call.add_object(self.shard, program, near.map(hash).transpose()?.map(Address))?;
+                let object =
+                    call.add_object(self.shard, program, near.map(hash).transpose()?.map(Address))?;
                 self.start(call, object, &program, &arguments)
             }
             4 => {
@@ -366,11 +446,13 @@ impl Program for Registry {
                 Registry::seal(call, Address(hash(object)?))
             }
             7 => {
-                let (object, units) = read(arguments, 2, "assign takes [object, units]: bytes and a number")?;
+                let (object, units) =
+                    read(arguments, 2, "assign takes [object, units]: bytes and a number")?;
                 self.assign(call, Address(hash(object)?), units)
             }
             8 => {
-                let (holder, units) = read(arguments, 2, "release takes [holder, units]: bytes and a number")?;
+                let (holder, units) =
+                    read(arguments, 2, "release takes [holder, units]: bytes and a number")?;
                 let holder = Address(hash(holder)?);
                 let prices = self.check_release(call, &holder)?;
                 answer(&call.release(&prices, &holder, units)?.0)
@@ -380,7 +462,8 @@ impl Program for Registry {
                 self.remove(call, Address(hash(object)?))
             }
             10 => {
-                let (program,): (Value,) = read(arguments, 1, "remove_program takes [program]: bytes")?;
+                let (program,): (Value,) =
+                    read(arguments, 1, "remove_program takes [program]: bytes")?;
                 call.remove_program(&Digest(hash(program)?))?;
                 answer(&())
             }
@@ -390,7 +473,8 @@ impl Program for Registry {
                 Registry::hand_over(call, Address(hash(object)?), Address(hash(owner)?))
             }
             13 => {
-                let (holder, gas) = read(arguments, 2, "give_gas takes [holder, gas]: bytes and a number")?;
+                let (holder, gas) =
+                    read(arguments, 2, "give_gas takes [holder, gas]: bytes and a number")?;
                 let holder = Address(hash(holder)?);
                 self.check_gas_holder(call, &holder)?;
                 call.give_gas(&holder, gas)?;
@@ -403,8 +487,11 @@ impl Program for Registry {
                 answer(&call.release_gas(&prices, &holder)?.0)
             }
             15 => {
-                let (object, member, guests) =
-                    read(arguments, 3, "set_rates takes [object, member, guests]: bytes and two numbers")?;
+                let (object, member, guests) = read(
+                    arguments,
+                    3,
+                    "set_rates takes [object, member, guests]: bytes and two numbers",
+                )?;
                 let object = Address(hash(object)?);
                 let is_sealed = self.prices().and_then(|_| Registry::own(call, &object))?.is_sealed;
                 call.set_rates(&object, is_sealed, Rates { member, guests })?;

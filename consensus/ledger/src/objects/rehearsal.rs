@@ -39,11 +39,13 @@ pub fn rehearse(
     time_us: u64,
 ) -> Result<Rehearsal, Failure> {
     let (object, owner) = (Address([1; 32]), Address([2; 32]));
-    let mut live = LiveObjects::new(ShardAddress::ROOT, smt_types::Limits::PUBLIC, rules, States::new(), 0);
+    let mut live =
+        LiveObjects::new(ShardAddress::ROOT, smt_types::Limits::PUBLIC, rules, States::new(), 0);
     let [old, new] = [old, new].map(|module| (program_hash(module), module));
     // Whether the storage and the gas suffice is for the caller to say.
     let boundless = size::row(&Quota { units: u32::MAX, ..Quota::default() });
-    let mut changes = Changes::from([object, owner].map(|holder| (quota_key(&holder), boundless.clone())));
+    let mut changes =
+        Changes::from([object, owner].map(|holder| (quota_key(&holder), boundless.clone())));
     changes.insert(gas_key(&object), size::row(&Gas { balance: u64::MAX, ..Gas::default() }));
     for (program, module) in [old, new] {
         live.programs.insert(program, module)?;
@@ -51,14 +53,21 @@ pub fn rehearse(
     }
     let instance = Instance::new(old.0, owner);
     changes.insert(instance_key(&live.registry, &object).into(), Some(instance.to_bytes().into()));
-    changes.extend(state.into_iter().map(|(key, value)| (full_key(&object, &key).into(), Some(value.into()))));
+    changes.extend(
+        state.into_iter().map(|(key, value)| (full_key(&object, &key).into(), Some(value.into()))),
+    );
     live.apply(changes);
 
     let bytes = |bytes: &[u8; 32]| Value::Bytes(bytes.to_vec());
     let mut arguments = Vec::new();
-    ciborium::into_writer(&(bytes(&object.0), bytes(&new.0.0)), &mut arguments).map_err(unwritten)?;
+    ciborium::into_writer(&(bytes(&object.0), bytes(&new.0.0)), &mut arguments)
+        .map_err(unwritten)?;
     let context = Context { object: live.registry, caller: owner, time_us, ..Context::default() };
-    let registry = Registry { shard: ShardAddress::ROOT, storage: live.storage(), programs: live.programs.clone() };
+    let registry = Registry {
+        shard: ShardAddress::ROOT,
+        storage: live.storage(),
+        programs: live.programs.clone(),
+    };
     let call = Call::new(context, &live.states, MAX_REGISTRY_FUEL);
     let called = call.run(&registry, RegistryMethod::Upgrade as u32, &arguments);
     called.outcome?;

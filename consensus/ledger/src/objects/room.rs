@@ -1,8 +1,10 @@
 //! Shares the places for waiting messages among their receivers, when a cut brings new ones.
 //!
-//! A receiver gets another place only while it holds fewer than are free. So a flooded object holds at most half of them, n flooded objects
-//! leave an (n + 1)th to the others, and those with the most waiting are refused first. Switches share their buffers by this rule (Choudhury
-//! and Hahne, "Dynamic queue length thresholds", 1998). Messages without money cost no fee, so half of the places are closed to them.
+//! A receiver gets another place only while it holds fewer than are free. So a flooded object holds
+//! at most half of them, n flooded objects leave an (n + 1)th to the others, and those with the
+//! most waiting are refused first. Switches share their buffers by this rule (Choudhury and Hahne,
+//! "Dynamic queue length thresholds", 1998). Messages without money cost no fee, so half of the
+//! places are closed to them.
 
 use super::pending;
 use super::queue;
@@ -23,16 +25,24 @@ pub(crate) struct Room<'a> {
 }
 
 impl Room<'_> {
-    /// The room in `states`, where at most `max` messages may wait. Cost: reads a row for each that does.
+    /// The room in `states`, where at most `max` messages may wait. Cost: reads a row for each that
+    /// does.
     pub(super) fn new(states: &States, max: u32) -> Room<'_> {
-        let mut room = Room { states, free: max, reserved: max / 2, held: BTreeMap::new(), replies: BTreeSet::new() };
+        let mut room = Room {
+            states,
+            free: max,
+            reserved: max / 2,
+            held: BTreeMap::new(),
+            replies: BTreeSet::new(),
+        };
         queue::receivers(states).for_each(|receiver| room.occupy(receiver));
         room
     }
 
     /// Takes a place for a message, if its receiver may have one.
     pub(crate) fn take(&mut self, message: &Credit) -> bool {
-        let open = if message.has_money() { self.free } else { self.free.saturating_sub(self.reserved) };
+        let open =
+            if message.has_money() { self.free } else { self.free.saturating_sub(self.reserved) };
         let has_room = self.held.get(&message.payee).copied().unwrap_or(0) < open;
         if has_room {
             self.occupy(message.payee);
@@ -40,7 +50,8 @@ impl Room<'_> {
         has_room
     }
 
-    /// Whether a reply from another shard answers a pending message. Replies need no place, so a faulty shard must not be able to invent them.
+    /// Whether a reply from another shard answers a pending message. Replies need no place, so a
+    /// faulty shard must not be able to invent them.
     pub(crate) fn expects(&mut self, reply: &Credit) -> bool {
         pending::answered_by(self.states, reply).is_some() && self.replies.insert(reply.payment)
     }

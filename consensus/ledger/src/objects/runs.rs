@@ -1,4 +1,5 @@
-//! Runs entries on a copy of the live state, on the executor's thread, and prepares all that the core needs of them.
+//! Runs entries on a copy of the live state, on the executor's thread, and prepares all that the
+//! core needs of them.
 
 use super::live::{Done, LiveObjects};
 use super::state::{Bytes, Changes};
@@ -41,7 +42,9 @@ impl Run {
     /// `live`: the state after the entry.
     fn of(live: &LiveObjects, done: &Done) -> Run {
         let with_value = |key: &Bytes| (key.clone(), live.states.get_shared(key));
-        let key = |ran: &Ran| Record::of_operation(ran.id, ran.ordinal, &ran.outcome, &ran.notes.events).key();
+        let key = |ran: &Ran| {
+            Record::of_operation(ran.id, ran.ordinal, &ran.outcome, &ran.notes.events).key()
+        };
         Run {
             position: live.ran,
             changes: done.changed.iter().map(with_value).collect(),

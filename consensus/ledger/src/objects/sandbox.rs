@@ -1,6 +1,8 @@
-//! The WebAssembly instance in which a call runs. Starting one costs several times as much as resetting it, so each thread keeps a few.
+//! The WebAssembly instance in which a call runs. Starting one costs several times as much as
+//! resetting it, so each thread keeps a few.
 //!
-//! Replicas keep different instances, so a program must not be able to tell a reset one from a new one. This is all that it can change:
+//! Replicas keep different instances, so a program must not be able to tell a reset one from a new
+//! one. This is all that it can change:
 //!
 //! | state | why nothing is left over |
 //! | --- | --- |
@@ -14,8 +16,8 @@ use std::cell::RefCell;
 use wasmi::{Engine, Error, Global, Instance, Memory, Store, TypedFunc, Val};
 use wasmparser::{BinaryReader, Parser, Payload};
 
-/// Instances that a thread keeps, and the largest memory of each. An instance keeps its code even if the program is removed, so
-/// they take up to 36 MiB together.
+/// Instances that a thread keeps, and the largest memory of each. An instance keeps its code even
+/// if the program is removed, so they take up to 36 MiB together.
 const SPARES_MAX: usize = 4;
 const MEMORY_BYTES_MAX: usize = 256 << 10;
 
@@ -42,7 +44,8 @@ pub(super) struct Sandbox {
 /// What an instance was before its first call.
 struct Start {
     memory_bytes: usize,
-    /// The memory from its first block that is not all zeros to its last. Stack and heap lie around that, and zeros are quicker to write than to copy.
+    /// The memory from its first block that is not all zeros to its last. Stack and heap lie around
+    /// that, and zeros are quicker to write than to copy.
     data: Box<[u8]>,
     data_offset: usize,
     global: Global,
@@ -55,7 +58,9 @@ impl Start {
         let (blocks, _) = memory.as_chunks::<BLOCK_BYTES>();
         let is_used = |block: &[u8; BLOCK_BYTES]| *block != [0; BLOCK_BYTES];
         let used = blocks.iter().position(is_used).zip(blocks.iter().rposition(is_used));
-        let (first, data) = used.and_then(|(first, last)| Some((first, blocks.get(first..=last)?))).unwrap_or_default();
+        let (first, data) = used
+            .and_then(|(first, last)| Some((first, blocks.get(first..=last)?)))
+            .unwrap_or_default();
         let (data, data_offset) = (data.as_flattened().into(), first.saturating_mul(BLOCK_BYTES));
         Start { memory_bytes: memory.len(), data, data_offset, global, value }
     }
@@ -71,10 +76,18 @@ impl Start {
 
 impl Sandbox {
     /// `is_resettable`: the module comes from [`resettable`].
-    pub(super) fn new(store: Store<Run>, instance: Instance, is_resettable: bool) -> Result<Sandbox, Error> {
-        let memory = instance.get_memory(&store, "memory").ok_or_else(|| Error::new("it exports no memory"))?;
+    pub(super) fn new(
+        store: Store<Run>,
+        instance: Instance,
+        is_resettable: bool,
+    ) -> Result<Sandbox, Error> {
+        let memory = instance
+            .get_memory(&store, "memory")
+            .ok_or_else(|| Error::new("it exports no memory"))?;
         let (call, bytes) = (instance.get_typed_func(&store, "call")?, memory.data(&store));
-        let global = instance.get_global(&store, GLOBAL).filter(|_| is_resettable && bytes.len() <= MEMORY_BYTES_MAX);
+        let global = instance
+            .get_global(&store, GLOBAL)
+            .filter(|_| is_resettable && bytes.len() <= MEMORY_BYTES_MAX);
         let start = global.map(|global| Start::new(bytes, global, global.get(&store)));
         Ok(Sandbox { store, memory, call, start })
     }
@@ -91,7 +104,8 @@ impl Sandbox {
 
     /// Runs a method. The caller takes `run` back from the store.
     pub(super) fn enter(&mut self, run: Run, method: u32) -> Result<u32, Error> {
-        let (fuel, length) = (run.call.fuel(), u32::try_from(run.arguments.len()).unwrap_or(u32::MAX));
+        let (fuel, length) =
+            (run.call.fuel(), u32::try_from(run.arguments.len()).unwrap_or(u32::MAX));
         *self.store.data_mut() = Run { memory: Some(self.memory), ..run };
         self.store.set_fuel(fuel)?;
         self.call.call(&mut self.store, (method, length))
@@ -112,8 +126,8 @@ impl Sandbox {
     }
 }
 
-/// A module whose instructions allow a reset, with an export of its first global added. It is valid exactly if the original is. `None` if it has no
-/// stack pointer, or uses the name.
+/// A module whose instructions allow a reset, with an export of its first global added. It is valid
+/// exactly if the original is. `None` if it has no stack pointer, or uses the name.
 pub(super) fn resettable(module: &[u8]) -> Option<Vec<u8>> {
     const EXPORT_SECTION: u8 = 7;
     const FIRST_GLOBAL: [u8; 2] = [3, 0];
@@ -124,14 +138,16 @@ pub(super) fn resettable(module: &[u8]) -> Option<Vec<u8>> {
         _ => None,
     })?;
     let Payload::ExportSection(exports) = sections.next()? else { return None };
-    let is_name_free = exports.clone().into_iter().all(|export| export.is_ok_and(|export| export.name != GLOBAL));
+    let is_name_free =
+        exports.clone().into_iter().all(|export| export.is_ok_and(|export| export.name != GLOBAL));
     if !is_name_free || !globals.clone().into_iter().next()?.ok()?.ty.mutable {
         return None;
     }
     let mut old = BinaryReader::new(module.get(exports.range())?, 0);
     let count = usize::try_from(old.read_var_u32().ok()?).ok()?.checked_add(1)?;
     let old = old.read_bytes(old.bytes_remaining()).ok()?;
-    let new = [&leb128(count), old, &leb128(GLOBAL.len()), GLOBAL.as_bytes(), &FIRST_GLOBAL].concat();
+    let new =
+        [&leb128(count), old, &leb128(GLOBAL.len()), GLOBAL.as_bytes(), &FIRST_GLOBAL].concat();
     let (before, after) = (module.get(..globals.range().end)?, module.get(exports.range().end..)?);
     Some([before, &[EXPORT_SECTION], &leb128(new.len()), &new, after].concat())
 }

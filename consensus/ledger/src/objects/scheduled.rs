@@ -1,5 +1,5 @@
-//! Runs the log items that no client has signed (`docs/internals/protocol.md`, 9.5). `Deliver` moves messages and replies into queues, and
-//! `Due` runs the first call of a queue.
+//! Runs the log items that no client has signed (`docs/internals/protocol.md`, 9.5). `Deliver`
+//! moves messages and replies into queues, and `Due` runs the first call of a queue.
 
 use super::call::{Call, Called, Context, MAX_FUEL, Shard};
 use super::description::INIT;
@@ -20,13 +20,19 @@ use smt_types::{Address, Amount};
 const CLOSED_US: u64 = 250_000;
 
 impl LiveObjects {
-    /// What can be done at `time_us`: the next step of up to `limit` upgrades, the oldest delivery, and the first call of up to `limit` objects.
+    /// What can be done at `time_us`: the next step of up to `limit` upgrades, the oldest delivery,
+    /// and the first call of up to `limit` objects.
     pub(crate) fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task> {
         let step = |object| Task { time_us: 0, item: Item::Due { object, call: UPGRADE_STEP } };
-        self.upgrading().take(limit).map(step).chain(queue::tasks(&self.states, time_us, limit)).collect()
+        self.upgrading()
+            .take(limit)
+            .map(step)
+            .chain(queue::tasks(&self.states, time_us, limit))
+            .collect()
     }
 
-    /// The item of such a task and those that can follow it in the same entry, up to `limit` in all.
+    /// The item of such a task and those that can follow it in the same entry, up to `limit` in
+    /// all.
     pub(crate) fn tasks_from(&self, first: &Item, time_us: u64, limit: usize) -> Vec<Item> {
         match *first {
             Item::Due { call: UPGRADE_STEP, .. } => vec![first.clone(); ENTRY_STEPS.min(limit)],
@@ -72,11 +78,20 @@ impl LiveObjects {
         queue::waiting(&self.states)
     }
 
-    /// Runs a `Due` item. Nothing happens unless `call` is the first in the queue of the context's object, its time has come, and it can be paid for.
-    pub(super) fn run_due(&mut self, call: u64, context: Context, done: &mut Done) -> Option<Called> {
+    /// Runs a `Due` item. Nothing happens unless `call` is the first in the queue of the context's
+    /// object, its time has come, and it can be paid for.
+    pub(super) fn run_due(
+        &mut self,
+        call: u64,
+        context: Context,
+        done: &mut Done,
+    ) -> Option<Called> {
         let Context { object, time_us, .. } = context;
-        let (turn_us, head) = queue::turn(&self.states, &object).next.filter(|(_, head)| head.call == call)?;
-        if queue::ready_us(&self.registry, &self.states, &object, &head).is_none_or(|ready_us| ready_us > time_us) {
+        let (turn_us, head) =
+            queue::turn(&self.states, &object).next.filter(|(_, head)| head.call == call)?;
+        if queue::ready_us(&self.registry, &self.states, &object, &head)
+            .is_none_or(|ready_us| ready_us > time_us)
+        {
             if turn_us <= time_us {
                 self.queues(done).postpone(&object);
             }
@@ -92,8 +107,9 @@ impl LiveObjects {
             self.queues(done).refile(&object, first);
             return None;
         }
-        let closed =
-            self.instance(&object).filter(|found| found.upgrade.as_ref().is_some_and(|upgrade| !upgrade.is_open()));
+        let closed = self
+            .instance(&object)
+            .filter(|found| found.upgrade.as_ref().is_some_and(|upgrade| !upgrade.is_open()));
         if closed.as_ref().is_some_and(|closed| !closed.is_removed()) {
             self.queues(done).set_turn(&object, time_us.saturating_add(CLOSED_US));
             return None;
@@ -105,19 +121,25 @@ impl LiveObjects {
             (Source::Message(message), None) => self.receive(message, context, done),
             (Source::Reply(number), _) => self.run_reply(number, context, done)?,
             (Source::Schedule { method, arguments, failures, .. }, None) => {
-                let own = Call::new(Context { caller: object, behalf: head.behalf, ..context }, &self.states, MAX_FUEL);
+                let own = Call::new(
+                    Context { caller: object, behalf: head.behalf, ..context },
+                    &self.states,
+                    MAX_FUEL,
+                );
                 let mut called = self.paid_for(self.call(own, method, &arguments), done);
                 called.notes.due = Some(DueCall { credit: None, method, arguments });
                 let mut queues = self.queues(done);
                 match called.outcome.as_ref().err().cloned() {
-                    // An upgrade has removed the presence field, and with it the code that could cancel this call.
+                    // An upgrade has removed the presence field, and with it the code that could
+                    // cancel this call.
                     Some(failure) if method >= INIT && failure.cause == Cause::UnknownMethod => {
                         queues.grant(&object, &Request::Cancel(call));
                         queues.succeeded(&object, method, None);
                     }
                     Some(failure) => {
                         let (failures, ordinal) = (failures.saturating_add(1), context.ordinal);
-                        queues.failed(&object, &Failing { call, method, failures, ordinal, failure });
+                        queues
+                            .failed(&object, &Failing { call, method, failures, ordinal, failure });
                     }
                     None => queues.succeeded(&object, method, (failures > 0).then_some(call)),
                 }

@@ -1,4 +1,5 @@
-//! Tries a call on a copy of the live state, to tell a client or a gateway what it would answer and cost.
+//! Tries a call on a copy of the live state, to tell a client or a gateway what it would answer and
+//! cost.
 
 use super::call::{Call, Context};
 use super::live::{Done, LiveObjects};
@@ -36,51 +37,73 @@ pub struct Attempt<'a> {
 /// What a call would do if it ran next.
 #[derive(Debug)]
 pub struct Simulated {
-    /// Its answer or failure. A program that uses its seed may do something else when the call really runs.
+    /// Its answer or failure. A program that uses its seed may do something else when the call
+    /// really runs.
     pub outcome: Outcome,
     /// The fuel that it needs.
     pub fuel: u64,
-    /// The gas that it would cost as the first operation of a lane, on a network with prices. Later ones cost a little less.
+    /// The gas that it would cost as the first operation of a lane, on a network with prices. Later
+    /// ones cost a little less.
     pub gas: u64,
     /// What it would write.
     pub writes: Writes,
 }
 
-/// The rows that a simulated call changes, including balances and quotas, or none if they exceed 16 KiB. A copy costs nothing.
+/// The rows that a simulated call changes, including balances and quotas, or none if they exceed 16
+/// KiB. A copy costs nothing.
 #[derive(Clone, Debug, Default)]
 pub struct Writes(Arc<Changes>);
 
 impl Writes {
     fn of(changes: &Changes) -> Writes {
         let bytes = changes.keys().chain(changes.values().flatten()).map(|bytes| bytes.len());
-        if bytes.sum::<usize>() <= WRITES_BYTES_MAX { Writes(Arc::new(changes.clone())) } else { Writes::default() }
+        if bytes.sum::<usize>() <= WRITES_BYTES_MAX {
+            Writes(Arc::new(changes.clone()))
+        } else {
+            Writes::default()
+        }
     }
 }
 
 impl LiveObjects {
-    /// Enters the writes of calls that have not run yet. The result is only a guess at a later state, and is fit only for simulations.
+    /// Enters the writes of calls that have not run yet. The result is only a guess at a later
+    /// state, and is fit only for simulations.
     #[must_use]
     pub fn after(mut self, calls: &[Writes]) -> LiveObjects {
         self.apply(calls.iter().flat_map(|writes| Changes::clone(&writes.0)).collect());
         self
     }
 
-    /// Tries a call at a time, whether or not anybody can pay for it. It changes nothing. `None` if there is no such object.
+    /// Tries a call at a time, whether or not anybody can pay for it. It changes nothing. `None` if
+    /// there is no such object.
     #[must_use]
     pub fn simulate(&self, attempt: Attempt<'_>, time_us: u64) -> Option<Simulated> {
         let Attempt { object, caller, method, arguments, fuel, expires_us } = attempt;
-        let (ordinal, time_us) = (self.last_ordinal().saturating_add(1), time_us.max(self.time_us()));
+        let (ordinal, time_us) =
+            (self.last_ordinal().saturating_add(1), time_us.max(self.time_us()));
         let seed = hash::hash_of(Domain::OperationSeed, &(ordinal, time_us));
-        let context =
-            Context { object, caller, behalf: caller, ordinal, time_us, expires_us, seed, ..Context::default() };
-        let mut called =
-            self.has(&object).then(|| self.run_method(Call::new(context, &self.states, fuel), method, arguments))?;
+        let context = Context {
+            object,
+            caller,
+            behalf: caller,
+            ordinal,
+            time_us,
+            expires_us,
+            seed,
+            ..Context::default()
+        };
+        let mut called = self
+            .has(&object)
+            .then(|| self.run_method(Call::new(context, &self.states, fuel), method, arguments))?;
 
-        let (mut copy, mut done, writes) = (self.clone(), Done::default(), Writes::of(&called.changes));
+        let (mut copy, mut done, writes) =
+            (self.clone(), Done::default(), Writes::of(&called.changes));
         copy.commit(&mut called, &mut done);
         let listed = ITEM_BYTES.saturating_add(u64::try_from(arguments.len()).unwrap_or(u64::MAX));
         let stored = usage::of_rows(&copy.states, &done.changed, self.states.len());
-        let bytes = [listed, LANE_BYTES, stored].into_iter().fold(usage::of_call(&called), u64::saturating_add);
+        let bytes = [listed, LANE_BYTES, stored]
+            .into_iter()
+            .fold(usage::of_call(&called), u64::saturating_add);
         let gas = Cost { fuel: done.fuel, bytes }.gas().saturating_add(postage(&called));
         Some(Simulated { outcome: called.outcome, fuel: called.fuel, gas, writes })
     }

@@ -1,7 +1,9 @@
-//! What rows cost, and how much of that each object or key may hold (`docs/internals/protocol.md`, "Storage quotas").
+//! What rows cost, and how much of that each object or key may hold (`docs/internals/protocol.md`,
+//! "Storage quotas").
 //!
-//! Every row that a stranger can create has a *holder*, an object or a key, and counts in that holder's [`Usage`]. On a network with prices the
-//! bound is the holder's [`Quota`]. Without prices it is [`FREE_BYTES`], for each holder alone, so that nobody can fill somebody else's space.
+//! Every row that a stranger can create has a *holder*, an object or a key, and counts in that
+//! holder's [`Usage`]. On a network with prices the bound is the holder's [`Quota`]. Without prices
+//! it is [`FREE_BYTES`], for each holder alone, so that nobody can fill somebody else's space.
 //!
 //! The rows are under the address of zeros. A row whose value would be all zeros is absent.
 //!
@@ -24,12 +26,13 @@ pub(super) const FREE_BYTES: u64 = 256 << 20;
 /// Most bytes of each built-in object on a network with prices. Nobody pays for them.
 const BUILT_IN_BYTES: u64 = 256 * UNIT_BYTES;
 
-/// What an object costs before it stores anything: its instance at its longest, its counters, its turn, its last failure, its gas and its quota. These rows
-/// change without a call that could fail, so they are paid for in advance.
+/// What an object costs before it stores anything: its instance at its longest, its counters, its
+/// turn, its last failure, its gas and its quota. These rows change without a call that could fail,
+/// so they are paid for in advance.
 pub const OBJECT_BYTES: u64 = 13 << 10;
 
-/// What a row costs beside its key and value: map and trie need about half of that, and more while the live state and the
-/// newest cut each have their own copy of the row.
+/// What a row costs beside its key and value: map and trie need about half of that, and more while
+/// the live state and the newest cut each have their own copy of the row.
 const ROW_BYTES: u64 = 512;
 
 /// The memory that a replica needs for a row, in bytes. `key_len` includes the object's address.
@@ -76,11 +79,13 @@ impl Users {
 pub struct Usage {
     /// An object's state, and the copy that an upgrade has saved.
     pub state: u64,
-    /// The least that `state` counts as while an upgrade converts it. That keeps space for the copy, and for restoring it.
+    /// The least that `state` counts as while an upgrade converts it. That keeps space for the
+    /// copy, and for restoring it.
     pub reserved: u64,
     /// An object's pending messages, with the room for their replies.
     pub messages: u64,
-    /// An object itself, its scheduled calls, its members, and its program unless that is covered; a key's parts and programs.
+    /// An object itself, its scheduled calls, its members, and its program unless that is covered;
+    /// a key's parts and programs.
     pub other: u64,
 }
 
@@ -118,7 +123,8 @@ pub(super) fn users_key(program: &Digest) -> Bytes {
     ledger_key(b'p', &[&program.0])
 }
 
-/// The key of the number of units in use, under the address of zeros. The value is a `u32`, and there is none for 0.
+/// The key of the number of units in use, under the address of zeros. The value is a `u32`, and
+/// there is none for 0.
 pub const UNITS_KEY: u8 = b'u';
 
 pub(super) fn units_key() -> Bytes {
@@ -157,7 +163,9 @@ impl Tally {
         if old == new {
             return;
         }
-        for (charge, by) in [(old, u64::saturating_sub as fn(u64, u64) -> u64), (new, u64::saturating_add)] {
+        for (charge, by) in
+            [(old, u64::saturating_sub as fn(u64, u64) -> u64), (new, u64::saturating_add)]
+        {
             let Some((holder, cost)) = charge else { continue };
             let (_, after) = self.0.entry(holder).or_insert_with(|| {
                 let before = usage(states, &holder);

@@ -1,4 +1,5 @@
-//! The state of all objects in a shard: one ordered map. It is a persistent data structure, so copying it is free.
+//! The state of all objects in a shard: one ordered map. It is a persistent data structure, so
+//! copying it is free.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -50,8 +51,9 @@ pub(super) fn behind_all(prefix: &[u8]) -> Vec<u8> {
     [prefix, &[u8::MAX; MAX_KEY_BYTES + 1]].concat()
 }
 
-/// The first row that is left of `stored` after `changes`, and how many removed ones come before it. Both run in the same direction, in
-/// which an earlier key compares as `earlier`. The search ends at the first key that is not within it.
+/// The first row that is left of `stored` after `changes`, and how many removed ones come before
+/// it. Both run in the same direction, in which an earlier key compares as `earlier`. The search
+/// ends at the first key that is not within it.
 pub(super) fn nearest<'a>(
     stored: impl Iterator<Item = Row<'a>>,
     changes: impl Iterator<Item = (&'a Bytes, &'a Option<Bytes>)>,
@@ -60,7 +62,9 @@ pub(super) fn nearest<'a>(
 ) -> (Option<StateEntry>, u64) {
     let (mut stored, mut skipped) = (stored.peekable(), 0u64);
     for (key, value) in changes {
-        if !is_within(key) || stored.peek().is_some_and(|(old, _)| old.as_slice().cmp(key) == earlier) {
+        if !is_within(key)
+            || stored.peek().is_some_and(|(old, _)| old.as_slice().cmp(key) == earlier)
+        {
             break;
         }
         if let Some(value) = value {
@@ -69,14 +73,18 @@ pub(super) fn nearest<'a>(
         stored.next_if(|(old, _)| **old == **key);
         skipped = skipped.saturating_add(1);
     }
-    (stored.next().filter(|(key, _)| is_within(key)).map(|(key, value)| (key, value.to_vec())), skipped)
+    (
+        stored.next().filter(|(key, _)| is_within(key)).map(|(key, value)| (key, value.to_vec())),
+        skipped,
+    )
 }
 
 pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {
     [&object.0[..], key].concat()
 }
 
-/// The key of one of the ledger's own rows, under the address of zeros. `kind` is the letter in the table of the module that owns the row.
+/// The key of one of the ledger's own rows, under the address of zeros. `kind` is the letter in the
+/// table of the module that owns the row.
 pub(super) fn ledger_key(kind: u8, parts: &[&[u8]]) -> Bytes {
     let mut key = SmallVec::<[u8; 128]>::from_slice(&[0; 32]);
     key.push(kind);

@@ -1,7 +1,9 @@
-//! The objects of a shard that has stopped for good, and how they move to the shards of a new genesis (`docs/internals/restart.md`).
+//! The objects of a shard that has stopped for good, and how they move to the shards of a new
+//! genesis (`docs/internals/restart.md`).
 //!
-//! Only the rows that hold facts move. Those that follow from them, such as usages and turns, are computed again. Those that belong to the
-//! old network's time or signatures, such as lanes, budgets and debts, are dropped.
+//! Only the rows that hold facts move. Those that follow from them, such as usages and turns, are
+//! computed again. Those that belong to the old network's time or signatures, such as lanes,
+//! budgets and debts, are dropped.
 
 use super::charges;
 use super::creation::no_owner;
@@ -17,7 +19,9 @@ use smt_consensus::ports::Ran;
 use smt_types::credit::Credit;
 use smt_types::gas::FEE_GAS;
 use smt_types::log::Entry;
-use smt_types::{Address, Amount, Canonical, Digest, Epoch, Limits, Seq, ShardAddress, SnapshotHeader};
+use smt_types::{
+    Address, Amount, Canonical, Digest, Epoch, Limits, Seq, ShardAddress, SnapshotHeader,
+};
 use std::collections::BTreeMap;
 
 /// The objects of a stopped shard.
@@ -36,13 +40,17 @@ pub struct Inheritance {
     pub shard: ShardAddress,
     /// Its rows, ascending by key.
     pub rows: Vec<StateEntry>,
-    /// The money that its registry holds for deposits and gas. It has to come from the account of the old registry.
+    /// The money that its registry holds for deposits and gas. It has to come from the account of
+    /// the old registry.
     pub held: Amount,
 }
 
 /// The fee has fallen so far that somebody's gas no longer fits a balance.
 #[derive(Debug, thiserror::Error)]
-#[error("at the new fee, a holder of gas in shard {0} would have more than 2^64 - 1 gas: choose a higher fee")]
+#[error(
+    "at the new fee, a holder of gas in shard {0} would have more than 2^64 - 1 gas: choose a \
+     higher fee"
+)]
 pub struct TooMuchGas(ShardAddress);
 
 impl Stopped {
@@ -54,7 +62,8 @@ impl Stopped {
         Stopped { shard: header.shard, live, cut_us: header.dense.time_us }
     }
 
-    /// Runs the next entry of the log. Returns its operations, and the price of their gas, which the registry's account owes.
+    /// Runs the next entry of the log. Returns its operations, and the price of their gas, which
+    /// the registry's account owes.
     pub fn run(&mut self, entry: &Entry) -> (Vec<Ran>, Amount) {
         let done = self.live.run(entry);
         (done.ran, done.gas_fees)
@@ -66,13 +75,14 @@ impl Stopped {
         self.live.ran
     }
 
-    /// Removes all messages and replies that have not run, and returns them in the order in which each object would have got them. Their
-    /// money is in the accounts of their payees already.
+    /// Removes all messages and replies that have not run, and returns them in the order in which
+    /// each object would have got them. Their money is in the accounts of their payees already.
     pub fn take_waiting(&mut self) -> Vec<Credit> {
         queue::take_waiting(&mut self.live.states)
     }
 
-    /// Makes sure that an object never sends a message with this number, because a lost entry of the log has done so.
+    /// Makes sure that an object never sends a message with this number, because a lost entry of
+    /// the log has done so.
     pub fn skip_message(&mut self, object: &Address, number: Seq) {
         if self.live.has(object) {
             let mut counters = queue::counters(&self.live.states, object);
@@ -81,8 +91,8 @@ impl Stopped {
         }
     }
 
-    /// Divides the objects among the shards of `level` below this one, whose genesis has `limits`. `waiting` has the messages and replies
-    /// that each new shard delivers first.
+    /// Divides the objects among the shards of `level` below this one, whose genesis has `limits`.
+    /// `waiting` has the messages and replies that each new shard delivers first.
     ///
     /// # Errors
     /// [`TooMuchGas`].
@@ -92,7 +102,8 @@ impl Stopped {
         limits: &Limits,
         waiting: &BTreeMap<ShardAddress, Vec<Credit>>,
     ) -> Result<Vec<Inheritance>, TooMuchGas> {
-        let mut children: BTreeMap<_, _> = self.shard.shards(level).map(|shard| (shard, Changes::new())).collect();
+        let mut children: BTreeMap<_, _> =
+            self.shard.shards(level).map(|shard| (shard, Changes::new())).collect();
         for (key, value) in self.live.states.iter() {
             self.move_row(&key, value, level, limits, &mut children)?;
         }
@@ -100,20 +111,31 @@ impl Stopped {
             let table = built_in(self.shard);
             let instance = Instance { is_sealed: true, ..Instance::new(TABLE_PROGRAM, no_owner()) };
             let (home, row) = (table.shard(level), Some(instance.to_bytes().into()));
-            children.entry(home).or_default().insert(records::instance_key(&registry_of(home), &table).into(), row);
+            children
+                .entry(home)
+                .or_default()
+                .insert(records::instance_key(&registry_of(home), &table).into(), row);
         }
         // A network that has never run an entry is still paused from its own start.
-        let paused_us = queue::paused_us(&self.live.states).unwrap_or(self.live.time_us().max(self.cut_us));
+        let paused_us =
+            queue::paused_us(&self.live.states).unwrap_or(self.live.time_us().max(self.cut_us));
         let mut unshared = self.live.balance(&self.live.registry);
         let mut inheritances = Vec::new();
-        // The first child comes last, because it gets whatever the old registry holds beyond the claims of the others.
+        // The first child comes last, because it gets whatever the old registry holds beyond the
+        // claims of the others.
         while let Some((shard, mut changes)) = children.pop_last() {
-            changes.extend(queue::arrivals(Epoch(0), 0, waiting.get(&shard).map_or(&[], Vec::as_slice)));
+            changes.extend(queue::arrivals(
+                Epoch(0),
+                0,
+                waiting.get(&shard).map_or(&[], Vec::as_slice),
+            ));
             changes.insert(queue::paused_key(), Some(paused_us.to_bytes().into()));
             let mut states = settle(shard, limits, changes);
-            let held = if children.is_empty() { unshared } else { whole_claims(&mut states, limits) };
-            unshared =
-                unshared.checked_sub(held).expect("the old registry has held all deposits and the price of all gas");
+            let held =
+                if children.is_empty() { unshared } else { whole_claims(&mut states, limits) };
+            unshared = unshared
+                .checked_sub(held)
+                .expect("the old registry has held all deposits and the price of all gas");
             let registry = registry_of(shard);
             let mut counters = queue::counters(&self.live.states, &registry);
             counters.balance = held;
@@ -145,9 +167,15 @@ impl Stopped {
                 records::Subject::Program => self.shard.shards(level).collect(),
                 records::Subject::Other => Vec::new(),
             };
-            homes.into_iter().for_each(|home| put(home, &full_key(&registry_of(home), key), Some(value.into())));
+            homes
+                .into_iter()
+                .for_each(|home| put(home, &full_key(&registry_of(home), key), Some(value.into())));
         } else if object != Address::default() {
-            let value = if key.starts_with(MEMBERS) { Debt::default().to_bytes().into() } else { value.into() };
+            let value = if key.starts_with(MEMBERS) {
+                Debt::default().to_bytes().into()
+            } else {
+                value.into()
+            };
             put(object.shard(level), full, Some(value));
         } else if full == &*gas::fraction_key() {
             put(first_child, full, Some(value.into()));
@@ -158,11 +186,18 @@ impl Stopped {
             match kind {
                 // The registry inherits the quotas of objects whose owners have gone.
                 b'u' if holder == self.live.registry => {
-                    put(first_child, &size::quota_key(&registry_of(first_child)), Some(value.into()));
+                    put(
+                        first_child,
+                        &size::quota_key(&registry_of(first_child)),
+                        Some(value.into()),
+                    );
                 }
                 _ if holder == self.live.registry => {}
-                b'g' => put(home, full, size::row(&self.repriced(size::value(Some(value)), limits)?)),
-                // These are counters, failures, pending messages, scheduled calls with their index, and quotas.
+                b'g' => {
+                    put(home, full, size::row(&self.repriced(size::value(Some(value)), limits)?))
+                }
+                // These are counters, failures, pending messages, scheduled calls with their index,
+                // and quotas.
                 b'c' | b'e' | b'm' | b'q' | b's' | b'u' => put(home, full, Some(value.into())),
                 _ => {}
             }
@@ -173,8 +208,11 @@ impl Stopped {
     /// The gas that costs as much under the new limits as `gas` did under the old ones.
     fn repriced(&self, gas: Gas, limits: &Limits) -> Result<Gas, TooMuchGas> {
         let (old_fee, new_fee) = (u128::from(self.live.limits.fee().0), u128::from(limits.fee().0));
-        let convert = |gas: u64| u64::try_from(u128::from(gas).checked_mul(old_fee)?.checked_div(new_fee)?).ok();
-        let (balance, kept) = convert(gas.balance).zip(convert(gas.kept)).ok_or(TooMuchGas(self.shard))?;
+        let convert = |gas: u64| {
+            u64::try_from(u128::from(gas).checked_mul(old_fee)?.checked_div(new_fee)?).ok()
+        };
+        let (balance, kept) =
+            convert(gas.balance).zip(convert(gas.kept)).ok_or(TooMuchGas(self.shard))?;
         Ok(Gas { balance, kept, rates: gas.rates, guests: Debt::default() })
     }
 }
@@ -187,24 +225,32 @@ fn split_address(bytes: &[u8]) -> Option<(Address, &[u8])> {
 fn by_holder<T: Canonical + Default>(states: &States, kind: u8) -> Vec<(Address, T)> {
     let prefix = ledger_key(kind, &[]);
     let holder = |key: &[u8]| key.get(prefix.len()..)?.try_into().ok().map(Address);
-    states.with_prefix(&prefix).filter_map(|(key, value)| Some((holder(&key)?, size::value(Some(value))))).collect()
+    states
+        .with_prefix(&prefix)
+        .filter_map(|(key, value)| Some((holder(&key)?, size::value(Some(value)))))
+        .collect()
 }
 
 /// Builds a new shard's states from its rows, and adds the rows that follow from them.
 fn settle(shard: ShardAddress, limits: &Limits, changes: Changes) -> States {
-    let storage = Storage { table: built_in(shard), registry: registry_of(shard), prices: limits.prices };
+    let storage =
+        Storage { table: built_in(shard), registry: registry_of(shard), prices: limits.prices };
     let mut states = States::new();
     charges::enter(&storage, &mut states, changes);
 
-    // A program without a publisher is deleted when its last object goes, so it must not stay in a shard that has none.
+    // A program without a publisher is deleted when its last object goes, so it must not stay in a
+    // shard that has none.
     let prefix = records::program_prefix(&storage.registry);
-    let programs = states.with_prefix(&prefix).filter_map(|(key, _)| key.last_chunk().copied().map(Digest));
+    let programs =
+        states.with_prefix(&prefix).filter_map(|(key, _)| key.last_chunk().copied().map(Digest));
     let unused = programs.filter(|program| !states.contains_key(&size::users_key(program)));
-    let abandoned: Vec<_> =
-        unused.flat_map(|program| records::abandoned(&storage.registry, &states, &program)).collect();
+    let abandoned: Vec<_> = unused
+        .flat_map(|program| records::abandoned(&storage.registry, &states, &program))
+        .collect();
     abandoned.iter().for_each(|key| states.set(key, None));
 
-    // Nobody has paid for the copies of programs and for the old table, so their holders get units without a deposit.
+    // Nobody has paid for the copies of programs and for the old table, so their holders get units
+    // without a deposit.
     for (holder, usage) in by_holder::<Usage>(&states, b'b') {
         if storage.prices.is_some() && !storage.is_built_in(&holder) {
             let quota = size::quota(&states, &holder);
@@ -212,17 +258,21 @@ fn settle(shard: ShardAddress, limits: &Limits, changes: Changes) -> States {
             states.set(&size::quota_key(&holder), size::row(&Quota { units, ..quota }).as_ref());
         }
     }
-    let in_use = by_holder::<Quota>(&states, b'u').iter().map(|(_, quota)| quota.units).fold(0, u32::saturating_add);
+    let in_use = by_holder::<Quota>(&states, b'u')
+        .iter()
+        .map(|(_, quota)| quota.units)
+        .fold(0, u32::saturating_add);
     states.set(&size::units_key(), size::row(&in_use).as_ref());
     states
 }
 
-/// The deposits and the price of the gas in `states`. Money cannot be divided below a base unit, so the holders of gas lose less than one
-/// base unit's worth between them.
+/// The deposits and the price of the gas in `states`. Money cannot be divided below a base unit, so
+/// the holders of gas lose less than one base unit's worth between them.
 fn whole_claims(states: &mut States, limits: &Limits) -> Amount {
     const UNIT: u128 = FEE_GAS as u128;
     let (holders, fee) = (by_holder::<Gas>(states, b'g'), u128::from(limits.fee().0));
-    let price: u128 = holders.iter().map(|(_, gas)| u128::from(gas.balance).saturating_mul(fee)).sum();
+    let price: u128 =
+        holders.iter().map(|(_, gas)| u128::from(gas.balance).saturating_mul(fee)).sum();
     let mut excess = u64::try_from((price % UNIT).div_ceil(fee.max(1))).unwrap_or(u64::MAX);
     for (holder, gas) in holders {
         let taken = excess.min(gas.balance);
@@ -230,6 +280,7 @@ fn whole_claims(states: &mut States, limits: &Limits) -> Amount {
         let left = Gas { balance: gas.balance.saturating_sub(taken), ..gas };
         states.set(&gas::gas_key(&holder), size::row(&left).as_ref());
     }
-    let deposits: u128 = by_holder::<Quota>(states, b'u').iter().map(|(_, quota)| u128::from(quota.deposit.0)).sum();
+    let deposits: u128 =
+        by_holder::<Quota>(states, b'u').iter().map(|(_, quota)| u128::from(quota.deposit.0)).sum();
     Amount(u64::try_from(deposits.saturating_add(price / UNIT)).unwrap_or(u64::MAX))
 }

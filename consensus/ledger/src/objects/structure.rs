@@ -1,11 +1,15 @@
-//! The limits on a module's structure. They are checked before it is compiled, in one pass that allocates next to nothing.
+//! The limits on a module's structure. They are checked before it is compiled, in one pass that
+//! allocates next to nothing.
 //!
-//! Within them, compiling takes time and memory in proportion to the module's length, and no instruction does more than a few steps for
-//! its fuel. Without them it is easy to do worse: with multiple results, a branch of two bytes compiles to 32 copies.
+//! Within them, compiling takes time and memory in proportion to the module's length, and no
+//! instruction does more than a few steps for its fuel. Without them it is easy to do worse: with
+//! multiple results, a branch of two bytes compiles to 32 copies.
 
 use super::defect::Defect;
 pub use smt_types::registry::MAX_MODULE_BYTES;
-use wasmparser::{BinaryReaderError, BlockType, ElementItems, FunctionBody, Operator, Parser, Payload};
+use wasmparser::{
+    BinaryReaderError, BlockType, ElementItems, FunctionBody, Operator, Parser, Payload,
+};
 
 /// Most memory of a call, in pages of 64 KiB.
 pub(super) const PAGES_MAX: u32 = 128;
@@ -13,10 +17,12 @@ pub(super) const PAGES_MAX: u32 = 128;
 /// Most entries of a module's table of functions, and of all its element segments together.
 pub(super) const ELEMENTS_MAX: u32 = 10_000;
 
-/// Most blocks inside each other. A `match` compiles to one for each arm, and a program may have 256 methods.
+/// Most blocks inside each other. A `match` compiles to one for each arm, and a program may have
+/// 256 methods.
 const NESTING_MAX: u32 = 512;
 
-/// Most functions: so many, or one for every [`FUNCTION_BYTES`] of the module. Even an empty one takes memory, which the length has to pay for.
+/// Most functions: so many, or one for every [`FUNCTION_BYTES`] of the module. Even an empty one
+/// takes memory, which the length has to pay for.
 const FUNCTIONS_MAX: u32 = 2_048;
 const FUNCTION_BYTES: u64 = 128;
 
@@ -61,10 +67,16 @@ impl From<BinaryReaderError> for Defect {
 impl<'a> Structure<'a> {
     /// Checks the limits. Whether the module is valid is left to the engine.
     pub(super) fn check(bytes: &'a [u8]) -> Result<Structure<'a>, Defect> {
-        let length = at_most(bytes.len(), MAX_MODULE_BYTES, "bytes", "Split the program, or use fewer libraries")?;
+        let length = at_most(
+            bytes.len(),
+            MAX_MODULE_BYTES,
+            "bytes",
+            "Split the program, or use fewer libraries",
+        )?;
         let functions_max = FUNCTIONS_MAX.max(u32::try_from(length / FUNCTION_BYTES).unwrap_or(0));
         // Each instance gets a copy of the data.
-        let mut structure = Structure { start_fuel: length / 2, functions_max, ..Structure::default() };
+        let mut structure =
+            Structure { start_fuel: length / 2, functions_max, ..Structure::default() };
         for payload in Parser::new(0).parse_all(bytes) {
             structure.section(payload?)?;
         }
@@ -77,33 +89,69 @@ impl<'a> Structure<'a> {
                 at_most(types.count(), ITEMS_MAX, "function types", "Split the program")?;
                 for function in types.into_iter_err_on_gc_types() {
                     let function = function?;
-                    at_most(function.params().len(), PARAMETERS_MAX, "parameters in a function", "Pass a struct")?;
-                    at_most(function.results().len(), 1, "results in a function or block", MULTI_VALUE)?;
+                    at_most(
+                        function.params().len(),
+                        PARAMETERS_MAX,
+                        "parameters in a function",
+                        "Pass a struct",
+                    )?;
+                    at_most(
+                        function.results().len(),
+                        1,
+                        "results in a function or block",
+                        MULTI_VALUE,
+                    )?;
                 }
             }
             Payload::ImportSection(imports) => {
-                self.items(imports.count(), IMPORTS_MAX, "imports", "Import each host function once")?;
+                self.items(
+                    imports.count(),
+                    IMPORTS_MAX,
+                    "imports",
+                    "Import each host function once",
+                )?;
             }
             Payload::ExportSection(exports) => {
-                self.items(exports.count(), EXPORTS_MAX, "exports", "Only `call` and `memory` are needed")?;
+                self.items(
+                    exports.count(),
+                    EXPORTS_MAX,
+                    "exports",
+                    "Only `call` and `memory` are needed",
+                )?;
             }
             Payload::FunctionSection(all) => {
                 self.items(all.count(), self.functions_max, "functions", "Split the program")?
             }
-            Payload::GlobalSection(all) => self.items(all.count(), ITEMS_MAX, "globals", "Keep them in memory")?,
-            Payload::DataSection(all) => self.items(all.count(), ITEMS_MAX, "data segments", "Merge them")?,
-            Payload::DataCountSection { count, .. } => _ = at_most(count, ITEMS_MAX, "data segments", "Merge them")?,
+            Payload::GlobalSection(all) => {
+                self.items(all.count(), ITEMS_MAX, "globals", "Keep them in memory")?
+            }
+            Payload::DataSection(all) => {
+                self.items(all.count(), ITEMS_MAX, "data segments", "Merge them")?
+            }
+            Payload::DataCountSection { count, .. } => {
+                _ = at_most(count, ITEMS_MAX, "data segments", "Merge them")?
+            }
             Payload::MemorySection(memories) => {
                 at_most(memories.count(), 1, "memories", "Merge them")?;
                 for memory in memories {
-                    let pages = at_most(memory?.initial, PAGES_MAX, "pages of memory", "Keep large data in the state")?;
+                    let pages = at_most(
+                        memory?.initial,
+                        PAGES_MAX,
+                        "pages of memory",
+                        "Keep large data in the state",
+                    )?;
                     self.add(pages, PAGE_FUEL);
                 }
             }
             Payload::TableSection(tables) => {
                 at_most(tables.count(), 1, "tables", "Merge them")?;
                 for table in tables {
-                    let entries = at_most(table?.ty.initial, ELEMENTS_MAX, "table entries", "Split the program")?;
+                    let entries = at_most(
+                        table?.ty.initial,
+                        ELEMENTS_MAX,
+                        "table entries",
+                        "Split the program",
+                    )?;
                     self.add(entries / 4, 1);
                 }
             }
@@ -129,7 +177,8 @@ impl<'a> Structure<'a> {
                 let (locals, prevents_reset) = function(&body)?;
                 self.prevents_reset |= prevents_reset;
                 let sum = self.locals.saturating_add(locals);
-                self.locals = at_most(sum, ALL_LOCALS_MAX, "locals in all functions", "Split the program")?;
+                self.locals =
+                    at_most(sum, ALL_LOCALS_MAX, "locals in all functions", "Split the program")?;
             }
             Payload::CustomSection(section) if section.name() == DESCRIPTION_SECTION => {
                 self.description.get_or_insert(section.data());
@@ -149,19 +198,27 @@ impl<'a> Structure<'a> {
     }
 }
 
-/// Module and name of each import, as far as the bytes can be read. For tools, which explain why a module is refused.
+/// Module and name of each import, as far as the bytes can be read. For tools, which explain why a
+/// module is refused.
 #[must_use]
 pub fn imports(bytes: &[u8]) -> Vec<(&str, &str)> {
-    let section = Parser::new(0).parse_all(bytes).map_while(Result::ok).find_map(|payload| match payload {
-        Payload::ImportSection(imports) => Some(imports),
-        _ => None,
-    });
-    section.into_iter().flatten().map_while(Result::ok).map(|import| (import.module, import.name)).collect()
+    let section =
+        Parser::new(0).parse_all(bytes).map_while(Result::ok).find_map(|payload| match payload {
+            Payload::ImportSection(imports) => Some(imports),
+            _ => None,
+        });
+    section
+        .into_iter()
+        .flatten()
+        .map_while(Result::ok)
+        .map(|import| (import.module, import.name))
+        .collect()
 }
 
 const MULTI_VALUE: &str = "Compile it without multi-value";
 
-/// Checks a function. Returns the number of its locals, and whether one of its instructions prevents a reset.
+/// Checks a function. Returns the number of its locals, and whether one of its instructions
+/// prevents a reset.
 fn function(body: &FunctionBody<'_>) -> Result<(u64, bool), Defect> {
     let mut locals = 0u64;
     for group in body.get_locals_reader()? {
@@ -173,10 +230,17 @@ fn function(body: &FunctionBody<'_>) -> Result<(u64, bool), Defect> {
         match operators.read()? {
             Operator::Block { blockty } | Operator::Loop { blockty } | Operator::If { blockty } => {
                 if matches!(blockty, BlockType::FuncType(_)) {
-                    return Err(Defect::new(format!("the module has a block with a function type. {MULTI_VALUE}")));
+                    return Err(Defect::new(format!(
+                        "the module has a block with a function type. {MULTI_VALUE}"
+                    )));
                 }
                 depth = depth.saturating_add(1);
-                at_most(depth, NESTING_MAX, "nested blocks", "Split the function, or its longest `match`")?;
+                at_most(
+                    depth,
+                    NESTING_MAX,
+                    "nested blocks",
+                    "Split the function, or its longest `match`",
+                )?;
             }
             Operator::End => depth = depth.saturating_sub(1),
             other => prevents |= prevents_reset(&other),
@@ -209,7 +273,9 @@ pub(super) fn at_most(
 ) -> Result<u64, Defect> {
     let (count, max) = (count.try_into().unwrap_or(u64::MAX), max.try_into().unwrap_or(u64::MAX));
     if count > max {
-        return Err(Defect::new(format!("the module has {count} {what}; the limit is {max}. {advice}")));
+        return Err(Defect::new(format!(
+            "the module has {count} {what}; the limit is {max}. {advice}"
+        )));
     }
     Ok(count)
 }

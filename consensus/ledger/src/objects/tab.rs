@@ -29,22 +29,28 @@ impl Tab {
 
     /// The call as it is if it is paid for, and otherwise as a failure.
     pub(super) fn admit(&self, states: &States, called: Called) -> Called {
-        let bytes = usage::of_call(&called).saturating_add(usage::of_changes(states, &called.changes));
+        let bytes =
+            usage::of_call(&called).saturating_add(usage::of_changes(states, &called.changes));
         let gas = Cost { fuel: called.budget_fuel(), bytes }.gas().saturating_add(postage(&called));
         if called.outcome.is_err() || gas <= self.prepaid.saturating_add(self.allowance) {
             return called;
         }
-        called.fail(refuse(self.shortage.word(), format!("the call would cost {gas} gas, and {}", self.shortage)))
+        called.fail(refuse(
+            self.shortage.word(),
+            format!("the call would cost {gas} gas, and {}", self.shortage),
+        ))
     }
 }
 
-/// The gas that a call pays in advance for its messages and their replies. A payment's fee covers both.
+/// The gas that a call pays in advance for its messages and their replies. A payment's fee covers
+/// both.
 pub(super) fn postage(called: &Called) -> u64 {
-    let unpaid = called.notes.sent.iter().filter(|credit| !credit.has_money() && !credit.is_reply());
+    let unpaid =
+        called.notes.sent.iter().filter(|credit| !credit.has_money() && !credit.is_reply());
     let messages = unpaid.map(Credit::gas).map(|gas| gas.saturating_add(REPLY_GAS));
     // A payment that calls no program is answered at once, and may not even have cost a fee.
-    let is_reply =
-        |request: &Request| matches!(request, Request::Schedule(queued) if matches!(queued.source, Source::Reply(_)));
-    let replies = called.requests.iter().filter(|(_, request)| is_reply(request)).map(|_| REPLY_GAS);
+    let is_reply = |request: &Request| matches!(request, Request::Schedule(queued) if matches!(queued.source, Source::Reply(_)));
+    let replies =
+        called.requests.iter().filter(|(_, request)| is_reply(request)).map(|_| REPLY_GAS);
     messages.chain(replies).fold(0, u64::saturating_add)
 }

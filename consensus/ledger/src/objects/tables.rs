@@ -1,7 +1,8 @@
-//! What an upgrade means for tables: which keys stay readable, which indexes it builds, and which entries it deletes.
+//! What an upgrade means for tables: which keys stay readable, which indexes it builds, and which
+//! entries it deletes.
 //!
-//! The program maintains its indexes as ordinary entries. The ledger knows only where they lie: behind the field's name, a zero byte,
-//! [`INDEX`], the index's name and another zero byte.
+//! The program maintains its indexes as ordinary entries. The ledger knows only where they lie:
+//! behind the field's name, a zero byte, [`INDEX`], the index's name and another zero byte.
 
 use super::data_type::{Named, Type};
 use super::description::{Description, Field, Index, UPGRADE};
@@ -9,8 +10,9 @@ use super::description::{Description, Field, Index, UPGRADE};
 /// The byte after `field\0` in the entries of indexes. No row's key begins with it.
 pub const INDEX: u8 = 0xff;
 
-/// The method that fills an index: `(prefix: bytes, cursor: bytes) -> bytes or null`. It gets an empty cursor first, then the one that it
-/// has returned, until it returns null. Descriptions do not list it, so only the ledger can call it.
+/// The method that fills an index: `(prefix: bytes, cursor: bytes) -> bytes or null`. It gets an
+/// empty cursor first, then the one that it has returned, until it returns null. Descriptions do
+/// not list it, so only the ledger can call it.
 pub(super) const FILL_INDEX: u32 = 0xFFFF_FF10;
 
 impl Field {
@@ -37,27 +39,39 @@ impl Field {
         if self.auto && !old.auto {
             return Some("its key has become `auto`, so it could repeat a stored key".to_owned());
         }
-        let change =
-            if was.to_string() == now.to_string() { "changed inside".to_owned() } else { format!("become {now}") };
-        let rule = "in a key you can only widen integers, append variants, and change `T` to `Option<T>`";
+        let change = if was.to_string() == now.to_string() {
+            "changed inside".to_owned()
+        } else {
+            format!("become {now}")
+        };
+        let rule =
+            "in a key you can only widen integers, append variants, and change `T` to `Option<T>`";
         (!keeps_keys(was, now)).then(|| format!("its key {was} has {change}, but {rule}"))
     }
 }
 
 impl Description {
-    /// The indexes that an upgrade from `old` must build: new and changed ones of the tables that `old` has too.
-    pub fn built_indexes<'a>(&'a self, old: &'a Description) -> impl Iterator<Item = (&'a Field, &'a Index)> {
+    /// The indexes that an upgrade from `old` must build: new and changed ones of the tables that
+    /// `old` has too.
+    pub fn built_indexes<'a>(
+        &'a self,
+        old: &'a Description,
+    ) -> impl Iterator<Item = (&'a Field, &'a Index)> {
         self.indexes_unless(old, |now, was| {
             now.fields == was.fields && now.unique == was.unique && keeps_keys(&was.key, &now.key)
         })
     }
 
     /// The indexes of `old` that this version does not have, although it keeps their tables.
-    pub fn dropped_indexes<'a>(&'a self, old: &'a Description) -> impl Iterator<Item = (&'a Field, &'a Index)> {
+    pub fn dropped_indexes<'a>(
+        &'a self,
+        old: &'a Description,
+    ) -> impl Iterator<Item = (&'a Field, &'a Index)> {
         old.indexes_unless(self, |_, _| true)
     }
 
-    /// Whether an upgrade from `old` runs code of this version. That can fail, so the state is saved first.
+    /// Whether an upgrade from `old` runs code of this version. That can fail, so the state is
+    /// saved first.
     #[must_use]
     pub fn converts(&self, old: &Description) -> bool {
         self.method(UPGRADE).is_some() || self.built_indexes(old).next().is_some()
@@ -66,30 +80,40 @@ impl Description {
     /// The prefixes of all entries that an upgrade from `old` deletes in the end.
     pub(super) fn obsolete(&self, old: &Description) -> Vec<Vec<u8>> {
         let fields = self.dropped(old).map(|name| [name.as_bytes(), &[0]].concat());
-        fields.chain(self.dropped_indexes(old).map(|(field, index)| field.prefix_of(index))).collect()
+        fields
+            .chain(self.dropped_indexes(old).map(|(field, index)| field.prefix_of(index)))
+            .collect()
     }
 
-    /// Its indexes of the tables that both versions have, except for those whose namesake in `other` is alike.
+    /// Its indexes of the tables that both versions have, except for those whose namesake in
+    /// `other` is alike.
     fn indexes_unless<'a>(
         &'a self,
         other: &'a Description,
         is_alike: fn(&Index, &Index) -> bool,
     ) -> impl Iterator<Item = (&'a Field, &'a Index)> {
-        let all = self.state.iter().flat_map(|field| field.indexes.iter().map(move |index| (field, index)));
+        let all = self
+            .state
+            .iter()
+            .flat_map(|field| field.indexes.iter().map(move |index| (field, index)));
         all.filter(move |(field, index)| {
             let table = other.state.iter().find(|table| table.name == field.name);
-            table.is_some_and(|table| !table.index(&index.name).is_some_and(|namesake| is_alike(index, namesake)))
+            table.is_some_and(|table| {
+                !table.index(&index.name).is_some_and(|namesake| is_alike(index, namesake))
+            })
         })
     }
 }
 
-/// Whether each key of the old type is a key of the new one, with the same bytes. This is stricter than the rule for values: an appended
-/// field would change the bytes under which a row is looked up.
+/// Whether each key of the old type is a key of the new one, with the same bytes. This is stricter
+/// than the rule for values: an appended field would change the bytes under which a row is looked
+/// up.
 fn keeps_keys(old: &Type, new: &Type) -> bool {
     match (old, new) {
         (Type::Plain(was), Type::Plain(now)) => {
             let both = was.integers().zip(now.integers());
-            was == now || both.is_some_and(|((from, to), (least, most))| least <= from && to <= most)
+            was == now
+                || both.is_some_and(|((from, to), (least, most))| least <= from && to <= most)
         }
         (Type::Option { option: was }, Type::Option { option: now })
         | (Type::Set { set: was }, Type::Set { set: now })
@@ -104,17 +128,25 @@ fn keeps_keys(old: &Type, new: &Type) -> bool {
         (Type::Map { key, map: was }, Type::Map { key: new_key, map: now }) => {
             keeps_keys(key, new_key) && keeps_keys(was, now)
         }
-        (Type::Record { fields: was, .. }, Type::Record { fields: now, .. }) => keeps_fields(was, now),
+        (Type::Record { fields: was, .. }, Type::Record { fields: now, .. }) => {
+            keeps_fields(was, now)
+        }
         (Type::Choice { cases: was, .. }, Type::Choice { cases: now, .. }) => {
             was.len() <= now.len()
-                && was.iter().zip(now).all(|(was, now)| was.name == now.name && keeps_fields(&was.fields, &now.fields))
+                && was.iter().zip(now).all(|(was, now)| {
+                    was.name == now.name && keeps_fields(&was.fields, &now.fields)
+                })
         }
         _ => old == new,
     }
 }
 
 fn keeps_fields(old: &[Named], new: &[Named]) -> bool {
-    old.len() == new.len() && old.iter().zip(new).all(|(was, now)| was.name == now.name && keeps_keys(&was.of, &now.of))
+    old.len() == new.len()
+        && old
+            .iter()
+            .zip(new)
+            .all(|(was, now)| was.name == now.name && keeps_keys(&was.of, &now.of))
 }
 
 #[cfg(test)]
@@ -126,7 +158,10 @@ mod tests {
     fn table(part: &str, value: Value) -> Result<Description, String> {
         let mut field = json!({ "name": "jobs", "kind": "table", "key": "u32", "key_fields": ["id"], "type": "u8" });
         field[part] = value;
-        Description::read(&json!({ "abi": 1, "name": "", "text": "", "state": [field], "methods": [] }).to_string())
+        Description::read(
+            &json!({ "abi": 1, "name": "", "text": "", "state": [field], "methods": [] })
+                .to_string(),
+        )
     }
 
     fn index(name: &str, field: &str, key: &str, unique: bool) -> Value {
@@ -135,7 +170,10 @@ mod tests {
 
     #[test]
     fn a_changed_key_fits_or_is_refused_by_name() {
-        let fields = [json!({ "name": "x", "type": "u8" }), json!({ "name": "y", "type": { "option": "u8" } })];
+        let fields = [
+            json!({ "name": "x", "type": "u8" }),
+            json!({ "name": "y", "type": { "option": "u8" } }),
+        ];
         let record = |count: usize| json!({ "record": "Cell", "fields": fields[..count] });
         let choice = |cases: &[&str]| json!({ "choice": "Suit", "cases": cases });
         for (part, old, new, words) in [
@@ -150,7 +188,10 @@ mod tests {
             ("auto", json!(true), json!(false), ""),
         ] {
             let found = table(part, new).unwrap().against(&table(part, old).unwrap()).join("; ");
-            assert!(found.contains(words) && found.is_empty() == words.is_empty(), "{found:?} instead of {words:?}");
+            assert!(
+                found.contains(words) && found.is_empty() == words.is_empty(),
+                "{found:?} instead of {words:?}"
+            );
         }
     }
 
@@ -165,14 +206,24 @@ mod tests {
             (index("b", "x", "u8", false), true, 1),
         ] {
             let new = table("indexes", json!([index])).unwrap();
-            assert_eq!((new.converts(&old), new.obsolete(&old).len()), (is_built, dropped), "{index}");
+            assert_eq!(
+                (new.converts(&old), new.obsolete(&old).len()),
+                (is_built, dropped),
+                "{index}"
+            );
         }
     }
 
     #[test]
     fn indexes_are_few_and_have_plain_names() {
-        assert!(table("indexes", json!([index("a\0", "x", "u8", false)])).unwrap_err().contains("name"));
-        assert!(table("indexes", vec![index("a", "x", "u8", false); 65].into()).unwrap_err().contains("indexes"));
+        assert!(
+            table("indexes", json!([index("a\0", "x", "u8", false)])).unwrap_err().contains("name")
+        );
+        assert!(
+            table("indexes", vec![index("a", "x", "u8", false); 65].into())
+                .unwrap_err()
+                .contains("indexes")
+        );
         let long = vec![index(&"a".repeat(64), "x", "u8", false); 64];
         assert!(table("indexes", long.into()).unwrap_err().contains("names of fields and indexes"));
     }

@@ -30,8 +30,8 @@ use smt_types::crypto::SecretKey;
 use smt_types::log::{Entry, EntryHeader, Item, SignedEntryHeader, ordinal};
 use smt_types::operation::{CALL_US, Cause, Failure, Outcome};
 use smt_types::{
-    Address, Bounded, DenseTime, Digest, Epoch, Lamport, NetworkId, Operation, Payer, ReplicaIndex, Rules, Seq,
-    ShardAddress, SignedOperation,
+    Address, Bounded, DenseTime, Digest, Epoch, Lamport, NetworkId, Operation, Payer, ReplicaIndex,
+    Rules, Seq, ShardAddress, SignedOperation,
 };
 
 fn cbor(value: &impl Serialize) -> Vec<u8> {
@@ -42,8 +42,9 @@ fn cbor(value: &impl Serialize) -> Vec<u8> {
 
 /// Root of the object trie over these states, built at once.
 fn root(states: &States) -> Digest {
-    let leaves =
-        states.iter().map(|(key, value)| (row_key(&key), smt_trie::Leaf { value: value_digest(value).0, sum: 0 }));
+    let leaves = states.iter().map(|(key, value)| {
+        (row_key(&key), smt_trie::Leaf { value: value_digest(value).0, sum: 0 })
+    });
     Digest(smt_trie::Trie::build(smt_trie::Settings::small(0), leaves).unwrap().root().hash)
 }
 
@@ -58,7 +59,8 @@ struct World {
     entries: Vec<Entry>,
     fuel: u64,
     payer: Payer,
-    /// The money that the registry has got for the gas of tests that are about something else. `None` if a test buys its own.
+    /// The money that the registry has got for the gas of tests that are about something else.
+    /// `None` if a test buys its own.
     endowed: Option<u64>,
 }
 
@@ -67,14 +69,33 @@ const BOB: u8 = 2;
 
 impl World {
     fn new(rules: Rules) -> World {
-        let live = LiveObjects::new(ShardAddress::ROOT, smt_types::Limits::DEVELOPMENT, rules, States::new(), 0);
-        World { rules, live, entries: Vec::new(), fuel: u64::MAX, payer: Payer::Object, endowed: Some(0) }
+        let live = LiveObjects::new(
+            ShardAddress::ROOT,
+            smt_types::Limits::DEVELOPMENT,
+            rules,
+            States::new(),
+            0,
+        );
+        World {
+            rules,
+            live,
+            entries: Vec::new(),
+            fuel: u64::MAX,
+            payer: Payer::Object,
+            endowed: Some(0),
+        }
     }
 
     /// An entry with these operations, and the next steps of the upgrades that are going on.
     fn run(&mut self, operations: Vec<SignedOperation>) -> Vec<Outcome> {
-        let step = |object| vec![Item::Due { object, call: smt_types::log::UPGRADE_STEP }; upgrade::ENTRY_STEPS];
-        let items = operations.into_iter().map(Item::Operation).chain(self.live.upgrading().flat_map(step)).collect();
+        let step = |object| {
+            vec![Item::Due { object, call: smt_types::log::UPGRADE_STEP }; upgrade::ENTRY_STEPS]
+        };
+        let items = operations
+            .into_iter()
+            .map(Item::Operation)
+            .chain(self.live.upgrading().flat_map(step))
+            .collect();
         self.items(items).into_iter().map(|ran| ran.outcome).collect()
     }
 
@@ -96,20 +117,33 @@ impl World {
             dense: DenseTime { time_us: position * 1_000_000, ..DenseTime::default() },
         };
         let signature = SecretKey::from_seed([0; 32]).sign(&[]);
-        let entry = Entry { signed: SignedEntryHeader { header, signature }, items: Bounded::truncated(items) };
+        let entry = Entry {
+            signed: SignedEntryHeader { header, signature },
+            items: Bounded::truncated(items),
+        };
         self.entries.push(entry.clone());
         // A replica that has just started compiles its programs from the state.
-        let mut other =
-            LiveObjects::new(ShardAddress::ROOT, self.live.limits, self.rules, self.live.states.clone(), self.live.ran);
+        let mut other = LiveObjects::new(
+            ShardAddress::ROOT,
+            self.live.limits,
+            self.rules,
+            self.live.states.clone(),
+            self.live.ran,
+        );
         let (ran, again) = (self.live.run(&entry), other.run(&entry));
-        assert!(ran.ran == again.ran && self.live.states == other.states, "a restart makes a difference");
+        assert!(
+            ran.ran == again.ran && self.live.states == other.states,
+            "a restart makes a difference"
+        );
         self.endow();
         ran.ran
     }
 
     /// Gives Ann, Bob and all objects more gas and higher rates than any test can use up.
     fn endow(&mut self) {
-        let (Some(prices), Some(endowed)) = (self.live.limits.prices, &mut self.endowed) else { return };
+        let (Some(prices), Some(endowed)) = (self.live.limits.prices, &mut self.endowed) else {
+            return;
+        };
         let objects = self
             .live
             .instances()
@@ -125,39 +159,83 @@ impl World {
                 ..Gas::default()
             };
             self.live.apply([(super::gas::gas_key(&holder), size::row(&plenty))].into());
-            let (price, registry, mut done) =
-                (prices.price_of_gas(plenty.balance).unwrap(), self.live.registry, live::Done::default());
+            let (price, registry, mut done) = (
+                prices.price_of_gas(plenty.balance).unwrap(),
+                self.live.registry,
+                live::Done::default(),
+            );
             self.live.queues(&mut done).count(&registry, |counters| counters.receive(price));
             self.live.queues(&mut done).keep_turn(&holder);
             *endowed += price.0;
         }
     }
 
-    fn sign(&self, caller: u8, object: Address, method: u32, arguments: &impl Serialize) -> SignedOperation {
+    fn sign(
+        &self,
+        caller: u8,
+        object: Address,
+        method: u32,
+        arguments: &impl Serialize,
+    ) -> SignedOperation {
         let key = SecretKey::from_seed([caller; 32]);
         let (lane, seq, expires_us) = (self.live.ran, Seq(0), self.live.time_us() + CALL_US);
-        let (network, fuel, arguments) = (NetworkId(7), self.fuel, Bounded::new(cbor(arguments)).unwrap());
+        let (network, fuel, arguments) =
+            (NetworkId(7), self.fuel, Bounded::new(cbor(arguments)).unwrap());
         let payer = if object == self.live.registry { Payer::Caller } else { self.payer };
-        Operation { network, object, caller: key.public(), lane, seq, expires_us, fuel, payer, method, arguments }
-            .sign(&key)
+        Operation {
+            network,
+            object,
+            caller: key.public(),
+            lane,
+            seq,
+            expires_us,
+            fuel,
+            payer,
+            method,
+            arguments,
+        }
+        .sign(&key)
     }
 
-    fn try_call(&mut self, caller: u8, object: Address, method: u32, arguments: &impl Serialize) -> Outcome {
+    fn try_call(
+        &mut self,
+        caller: u8,
+        object: Address,
+        method: u32,
+        arguments: &impl Serialize,
+    ) -> Outcome {
         let signed = self.sign(caller, object, method, arguments);
         self.run(vec![signed]).pop().unwrap()
     }
 
-    fn call<T: DeserializeOwned>(&mut self, caller: u8, object: Address, method: u32, arguments: &impl Serialize) -> T {
+    fn call<T: DeserializeOwned>(
+        &mut self,
+        caller: u8,
+        object: Address,
+        method: u32,
+        arguments: &impl Serialize,
+    ) -> T {
         let answer = self.try_call(caller, object, method, arguments).unwrap();
         ciborium::from_reader(answer.as_slice()).unwrap()
     }
 
-    fn read<T: DeserializeOwned>(&self, object: Address, method: u32, arguments: &impl Serialize) -> T {
-        let answer = self.live.query(&object, method, &cbor(arguments), 0, None).unwrap().outcome.unwrap();
+    fn read<T: DeserializeOwned>(
+        &self,
+        object: Address,
+        method: u32,
+        arguments: &impl Serialize,
+    ) -> T {
+        let answer =
+            self.live.query(&object, method, &cbor(arguments), 0, None).unwrap().outcome.unwrap();
         ciborium::from_reader(answer.as_slice()).unwrap()
     }
 
-    fn registry(&mut self, caller: u8, method: RegistryMethod, arguments: &impl Serialize) -> Outcome {
+    fn registry(
+        &mut self,
+        caller: u8,
+        method: RegistryMethod,
+        arguments: &impl Serialize,
+    ) -> Outcome {
         self.try_call(caller, self.live.registry, method as u32, arguments)
     }
 
@@ -167,7 +245,8 @@ impl World {
         for (number, part) in parts.iter().enumerate() {
             self.registry(ANN, RegistryMethod::Upload, &(bytes(&program.0), number, bytes(part)))?;
         }
-        self.registry(ANN, RegistryMethod::Publish, &(bytes(&program.0), parts.len())).map(|_| program)
+        self.registry(ANN, RegistryMethod::Publish, &(bytes(&program.0), parts.len()))
+            .map(|_| program)
     }
 
     fn create(&mut self, name: &str) -> Address {
@@ -194,7 +273,8 @@ fn trouble_has_clear_errors_and_changes_nothing() {
     let mut world = World::new(Rules::OBJECTS);
     let scores = world.create("scores");
     let before = world.live.entries(&scores, &[], usize::MAX);
-    let methods = world.live.description(&scores).map(|text| Description::read(&text).unwrap()).unwrap();
+    let methods =
+        world.live.description(&scores).map(|text| Description::read(&text).unwrap()).unwrap();
     let id = |name: &str| methods.methods.iter().find(|method| method.name == name).unwrap().id;
     for (name, arguments, cause, text) in [
         ("endless", cbor(&[0u8; 0]), Cause::OutOfFuel, "fuel"),
@@ -217,7 +297,9 @@ fn trouble_has_clear_errors_and_changes_nothing() {
 fn a_getter_changes_nothing() {
     let mut world = World::new(Rules::OBJECTS);
     let scores = world.create("scores");
-    let add = |world: &World| world.live.query(&scores, 1, &cbor(&(1, 5)), 0, None).unwrap().outcome.unwrap_err();
+    let add = |world: &World| {
+        world.live.query(&scores, 1, &cbor(&(1, 5)), 0, None).unwrap().outcome.unwrap_err()
+    };
     assert_eq!(add(&world).kind, "read_only");
     assert_eq!(world.call::<u32>(ANN, scores, 1, &(1, 5)), 5);
 }
@@ -225,7 +307,8 @@ fn a_getter_changes_nothing() {
 #[test]
 fn bad_modules_are_refused() {
     let mut world = World::new(Rules::OBJECTS);
-    let mut random: Vec<u8> = (0..5_000u32).map(|i| (i.wrapping_mul(2_654_435_761) >> 13) as u8).collect();
+    let mut random: Vec<u8> =
+        (0..5_000u32).map(|i| (i.wrapping_mul(2_654_435_761) >> 13) as u8).collect();
     let refused = |world: &mut World, bytes: &[u8]| world.publish(bytes).unwrap_err();
     assert_eq!(refused(&mut world, &random).kind, "bad_module");
     random.splice(..8, *b"\0asm\x01\0\0\0");
@@ -242,7 +325,8 @@ fn an_entry_has_fuel_for_so_many_and_the_rest_waits() {
     let methods = Description::read(&world.live.description(&scores).unwrap()).unwrap();
     let endless = methods.methods.iter().find(|method| method.name == "endless").unwrap().id;
     world.fuel = MAX_FUEL / 10;
-    let all: Vec<SignedOperation> = (10..60).map(|caller| world.sign(caller, scores, endless, &[0u8; 0])).collect();
+    let all: Vec<SignedOperation> =
+        (10..60).map(|caller| world.sign(caller, scores, endless, &[0u8; 0])).collect();
     let outcomes = world.run(all);
     assert_eq!(outcomes.len(), 10, "10 million fuel, a million each");
     assert!(outcomes.iter().all(|outcome| outcome.as_ref().unwrap_err().cause == Cause::OutOfFuel));
@@ -282,7 +366,11 @@ fn a_long_upgrade_converts_the_state_while_getters_go_on() {
     let mut entries = 0;
     while world.live.is_upgrading() {
         if !world.live.instance(&room).unwrap().upgrade.unwrap().is_open() {
-            assert_eq!(topic(&world).outcome, before.outcome, "the old program answers from the old state");
+            assert_eq!(
+                topic(&world).outcome,
+                before.outcome,
+                "the old program answers from the old state"
+            );
         }
         world.run(Vec::new());
         entries += 1;
@@ -293,10 +381,14 @@ fn a_long_upgrade_converts_the_state_while_getters_go_on() {
         "watchers see that the program has changed"
     );
     assert_eq!(world.live.instance(&room).unwrap().error, "");
-    let keys: Vec<Vec<u8>> = world.live.entries(&room, &[], usize::MAX).into_iter().map(|(key, _)| key).collect();
+    let keys: Vec<Vec<u8>> =
+        world.live.entries(&room, &[], usize::MAX).into_iter().map(|(key, _)| key).collect();
     assert_eq!(keys.iter().filter(|key| key.starts_with(b"profiles\0\x06")).count(), 10_001);
     assert!(!keys.iter().any(|key| key.starts_with(b"names\0")));
-    assert!(!world.live.all().any(|(key, _)| key.starts_with(&[&room.0[..], &[1]].concat())), "no copy is left");
+    assert!(
+        !world.live.all().any(|(key, _)| key.starts_with(&[&room.0[..], &[1]].concat())),
+        "no copy is left"
+    );
     assert_eq!(world.call::<u32>(BOB, room, 4, &("hi",)), 1);
 }
 
@@ -324,8 +416,14 @@ fn what_does_not_fit_is_refused_with_advice() {
     let mut world = World::new(Rules::OBJECTS);
     let room = room(&mut world, 0);
     let program = world.publish(&module("counter")).unwrap();
-    let refused = world.registry(ANN, RegistryMethod::Upgrade, &(bytes(&room.0), bytes(&program.0))).unwrap_err();
-    assert!(refused.kind == "does_not_fit" && refused.text.contains("give it a new id"), "{}", refused.text);
+    let refused = world
+        .registry(ANN, RegistryMethod::Upgrade, &(bytes(&room.0), bytes(&program.0)))
+        .unwrap_err();
+    assert!(
+        refused.kind == "does_not_fit" && refused.text.contains("give it a new id"),
+        "{}",
+        refused.text
+    );
 }
 
 #[test]
@@ -335,8 +433,14 @@ fn a_rehearsal_shows_the_state_after_an_upgrade() {
     let state = world.live.entries(&room, &[], usize::MAX);
     let modules = [module("chat"), module("chat2")];
     let tried = rehearse([&modules[0], &modules[1]], state, Rules::OBJECTS, 0).unwrap();
-    assert_eq!(tried.state.iter().filter(|(key, _)| key.starts_with(b"profiles\0\x06")).count(), 101);
-    assert!(rehearse([&modules[1], &modules[0]], tried.state, Rules::OBJECTS, 0).is_err(), "no way back");
+    assert_eq!(
+        tried.state.iter().filter(|(key, _)| key.starts_with(b"profiles\0\x06")).count(),
+        101
+    );
+    assert!(
+        rehearse([&modules[1], &modules[0]], tried.state, Rules::OBJECTS, 0).is_err(),
+        "no way back"
+    );
 }
 
 #[test]
@@ -358,9 +462,13 @@ fn a_past_operation_runs_again_and_shows_what_it_touched() {
 fn a_watched_getter_is_called_again_only_if_it_may_answer_otherwise() {
     let mut world = World::new(Rules::OBJECTS);
     let room = room(&mut world, 0);
-    let (earlier, latest) = (world.live.clone(), world.live.query(&room, 2, &cbor(&(10,)), 0, None).unwrap());
+    let (earlier, latest) =
+        (world.live.clone(), world.live.query(&room, 2, &cbor(&(10,)), 0, None).unwrap());
     world.call::<()>(BOB, room, 3, &("Bob",));
-    assert!(world.live.journal().is_unchanged(earlier.ran(), &latest.reads), "a name changes no message");
+    assert!(
+        world.live.journal().is_unchanged(earlier.ran(), &latest.reads),
+        "a name changes no message"
+    );
     world.call::<u32>(BOB, room, 4, &("hi",));
     assert!(!world.live.journal().is_unchanged(earlier.ran(), &latest.reads));
 }
@@ -387,7 +495,10 @@ fn upgrades_take_turns_and_end() {
 fn nobody_calls_upgrade_but_the_network() {
     let mut world = World::new(Rules::OBJECTS);
     let room = world.create("chat2");
-    assert_eq!(world.try_call(ANN, room, UPGRADE, &[0u8; 0]).unwrap_err().cause, Cause::UnknownMethod);
+    assert_eq!(
+        world.try_call(ANN, room, UPGRADE, &[0u8; 0]).unwrap_err().cause,
+        Cause::UnknownMethod
+    );
     let asked = world.live.query(&room, UPGRADE, &[0x80], 0, None).unwrap().outcome;
     assert_eq!(asked.unwrap_err().cause, Cause::UnknownMethod);
 }
@@ -398,9 +509,12 @@ fn a_program_has_no_more_parts_than_it_may() {
     let counter = module("counter");
     let program = program_hash(&counter);
     for (number, part) in counter.chunks(counter.len().div_ceil(17)).enumerate() {
-        world.registry(ANN, RegistryMethod::Upload, &(bytes(&program.0), number, bytes(part))).unwrap();
+        world
+            .registry(ANN, RegistryMethod::Upload, &(bytes(&program.0), number, bytes(part)))
+            .unwrap();
     }
-    let refused = world.registry(ANN, RegistryMethod::Publish, &(bytes(&program.0), 18u32)).unwrap_err();
+    let refused =
+        world.registry(ANN, RegistryMethod::Publish, &(bytes(&program.0), 18u32)).unwrap_err();
     assert_eq!(refused.kind, "bad_part");
     world.registry(ANN, RegistryMethod::Publish, &(bytes(&program.0), 17u32)).unwrap();
 }

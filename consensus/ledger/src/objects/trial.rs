@@ -14,7 +14,8 @@ use smt_types::{Address, Digest, Limits, Rules, ShardAddress};
 /// The caller of everything: the address of a key.
 const OWNER: Address = Address([2; 32]);
 
-/// The only shard of a network without prices, in which one key calls objects directly. A copy costs nothing.
+/// The only shard of a network without prices, in which one key calls objects directly. A copy
+/// costs nothing.
 #[derive(Clone, Debug)]
 pub struct Trial {
     pub(super) live: LiveObjects,
@@ -28,7 +29,13 @@ pub type Tried = (Outcome, u64);
 
 impl Default for Trial {
     fn default() -> Trial {
-        let live = LiveObjects::new(ShardAddress::ROOT, Limits::DEVELOPMENT, Rules::NEWEST, States::new(), 0);
+        let live = LiveObjects::new(
+            ShardAddress::ROOT,
+            Limits::DEVELOPMENT,
+            Rules::NEWEST,
+            States::new(),
+            0,
+        );
         Trial { live, ordinal: 0, budget_fuel: 0 }
     }
 }
@@ -41,8 +48,10 @@ impl Trial {
     /// Calls a method with all the fuel that it may have, and enters its changes.
     pub fn call(&mut self, object: Address, method: u32, arguments: &[u8]) -> Tried {
         self.ordinal = self.ordinal.saturating_add(1);
-        let context = Context { object, caller: OWNER, ordinal: self.ordinal, ..Context::default() };
-        let called = self.live.call(Call::new(context, &self.live.states, u64::MAX), method, arguments);
+        let context =
+            Context { object, caller: OWNER, ordinal: self.ordinal, ..Context::default() };
+        let called =
+            self.live.call(Call::new(context, &self.live.states, u64::MAX), method, arguments);
         self.budget_fuel = called.budget_fuel();
         self.live.apply(called.changes);
         for (object, request) in &called.requests {
@@ -58,10 +67,14 @@ impl Trial {
     /// Uploads the parts of a module. Returns what publishes it.
     pub fn upload(&mut self, module: &[u8]) -> impl Fn(&mut Trial) -> Tried + use<> {
         let (program, parts) = (program_hash(module), module.chunks(PART_BYTES).zip(0u32..));
-        let count = Value::from(parts.clone().last().map_or(0, |(_, number)| number.saturating_add(1)));
+        let count =
+            Value::from(parts.clone().last().map_or(0, |(_, number)| number.saturating_add(1)));
         for (part, number) in parts {
             // If a part is refused, publishing fails.
-            drop(self.registry(RegistryMethod::Upload, &[bytes(&program.0), number.into(), bytes(part)]));
+            drop(self.registry(
+                RegistryMethod::Upload,
+                &[bytes(&program.0), number.into(), bytes(part)],
+            ));
         }
         move |trial| trial.registry(RegistryMethod::Publish, &[bytes(&program.0), count.clone()])
     }

@@ -1,18 +1,21 @@
 //! Runs the upgrades that convert an object's state.
 //!
-//! A conversion can take longer than one operation may, so it is done in steps, each an item of the log. The old state is kept until it has succeeded:
+//! A conversion can take longer than one operation may, so it is done in steps, each an item of the
+//! log. The old state is kept until it has succeeded:
 //!
 //! ```text
 //! Save ─→ Index ─→ Convert ─→ Clear        getters: old state and program until conversion is done, then the new ones
 //!           └─────────┴ fails ─→ Undo ─→ Restore ─→ Clear
 //! ```
 //!
-//! Operations wait until `Clear`. The saved state has the same keys behind a byte 1, which no program can write. The object's quota reserves
-//! space for it from the start, so only `Index` and `Convert` can find the storage full. Indexes come first, so that the program's own
-//! `upgrade` finds them complete.
+//! Operations wait until `Clear`. The saved state has the same keys behind a byte 1, which no
+//! program can write. The object's quota reserves space for it from the start, so only `Index` and
+//! `Convert` can find the storage full. Indexes come first, so that the program's own `upgrade`
+//! finds them complete.
 //!
-//! The object's gas pays for the steps. If that runs out, the conversion is undone. The steps that only undo and delete go on without gas,
-//! because they cost less than the writes that have been paid for.
+//! The object's gas pays for the steps. If that runs out, the conversion is undone. The steps that
+//! only undo and delete go on without gas, because they cost less than the writes that have been
+//! paid for.
 //!
 //! Removing an object also takes many entries, so it runs here as the step `Remove`.
 
@@ -69,7 +72,9 @@ impl LiveObjects {
         let behind = |last: &[u8]| {
             let prefix = upgrade_key(&self.registry, &[]);
             let rows = self.states.behind(&upgrade_key(&self.registry, last));
-            rows.map_while(move |(key, _)| key.strip_prefix(prefix.as_slice())?.try_into().ok().map(Address))
+            rows.map_while(move |(key, _)| {
+                key.strip_prefix(prefix.as_slice())?.try_into().ok().map(Address)
+            })
         };
         behind(last).chain(behind(&[]).take_while(move |object| object.0.as_slice() <= last))
     }
@@ -82,14 +87,21 @@ impl LiveObjects {
     /// Does the next step of the upgrade of the context's object, if it has one.
     pub(super) fn upgrade(&mut self, context: Context, done: &mut Done) {
         let object = context.object;
-        let Some(mut instance) = self.instance(&object).filter(|instance| instance.upgrade.is_some()) else { return };
-        // A stranger may have caused a removal, so its steps cost the sponsor nothing. Creating and filling the object has cost more.
+        let Some(mut instance) =
+            self.instance(&object).filter(|instance| instance.upgrade.is_some())
+        else {
+            return;
+        };
+        // A stranger may have caused a removal, so its steps cost the sponsor nothing. Creating and
+        // filling the object has cost more.
         let prices = self.limits.prices.filter(|_| !instance.is_removed());
-        done.tab = prices.map(|_| Tab::new(Purse::own(self.sponsor(&object)), 0, &self.states, context.time_us));
+        done.tab = prices
+            .map(|_| Tab::new(Purse::own(self.sponsor(&object)), 0, &self.states, context.time_us));
         if done.tab.as_ref().is_some_and(|tab| tab.allowance < CALL_GAS)
             && instance.upgrade.as_mut().is_some_and(|upgrade| upgrade.undo())
         {
-            "the object has too little gas. Buy more with `smt-node object fund --gas`, and upgrade it again"
+            "the object has too little gas. Buy more with `smt-node object fund --gas`, and \
+             upgrade it again"
                 .clone_into(&mut instance.error);
         }
         if instance.is_removed() {
@@ -102,19 +114,27 @@ impl LiveObjects {
             changes.insert(upgrade_key(&self.registry, &object.0).into(), None);
         }
         // Unless the step has deleted it.
-        changes.entry(instance_key(&self.registry, &object).into()).or_insert(Some(instance.to_bytes().into()));
+        changes
+            .entry(instance_key(&self.registry, &object).into())
+            .or_insert(Some(instance.to_bytes().into()));
         done.fuel = done.fuel.saturating_add(fuel);
         done.changed.extend(self.apply(changes));
     }
 
-    /// Does one step. Returns what it changes, and its fuel, which includes reading and writing the instance.
+    /// Does one step. Returns what it changes, and its fuel, which includes reading and writing the
+    /// instance.
     fn step(&self, object: &Address, instance: &mut Instance, context: Context) -> (Changes, u64) {
         let bytes = u64::try_from(instance.to_bytes().len()).unwrap_or(u64::MAX);
         let (changes, fuel) = self.advance(object, instance, context);
         (changes, fuel.saturating_add(CALL_FUEL).saturating_add(bytes.saturating_mul(BYTE_FUEL)))
     }
 
-    fn advance(&self, object: &Address, instance: &mut Instance, context: Context) -> (Changes, u64) {
+    fn advance(
+        &self,
+        object: &Address,
+        instance: &mut Instance,
+        context: Context,
+    ) -> (Changes, u64) {
         let Some(upgrade) = &mut instance.upgrade else { return (Changes::new(), 0) };
         let saved = [&object.0[..], SAVED].concat();
         let (changes, next) = match &upgrade.step {
@@ -122,15 +142,23 @@ impl LiveObjects {
                 let (changes, last) = self.copy(&object.0, &saved, from);
                 (
                     changes,
-                    Some(last.map_or_else(|| self.first_conversion(&instance.program, &upgrade.program), Step::Save)),
+                    Some(last.map_or_else(
+                        || self.first_conversion(&instance.program, &upgrade.program),
+                        Step::Save,
+                    )),
                 )
             }
             Step::Index { prefixes, cursor: None, calls } => {
-                let changes = prefixes.last().map(|prefix| self.delete(&object.0, prefix)).unwrap_or_default();
+                let changes = prefixes
+                    .last()
+                    .map(|prefix| self.delete(&object.0, prefix))
+                    .unwrap_or_default();
                 let cursor = (changes.len() < MOVE_MAX).then(Vec::new);
                 (changes, Some(Step::Index { prefixes: prefixes.clone(), cursor, calls: *calls }))
             }
-            Step::Index { .. } | Step::Convert(_) => return self.convert(object, instance, context),
+            Step::Index { .. } | Step::Convert(_) => {
+                return self.convert(object, instance, context);
+            }
             Step::Undo => {
                 let changes = self.delete(&object.0, OWN);
                 let is_done = changes.is_empty();
@@ -138,21 +166,35 @@ impl LiveObjects {
             }
             Step::Restore(from) => {
                 let (changes, last) = self.copy(&saved, &object.0, from);
-                (changes, Some(last.map_or_else(|| Step::Clear(vec![SAVED.to_vec()]), Step::Restore)))
+                (
+                    changes,
+                    Some(last.map_or_else(|| Step::Clear(vec![SAVED.to_vec()]), Step::Restore)),
+                )
             }
             Step::Remove => match self.delete(&object.0, &[]) {
                 changes if changes.is_empty() && heads(&self.states, object).next().is_none() => {
-                    // If an owner that is an object has gone first, the deposit stays with the registry.
+                    // If an owner that is an object has gone first, the deposit stays with the
+                    // registry.
                     let mut heirs = instance.creator.into_iter().chain([instance.owner]);
-                    let heir = heirs.find(|heir| !heir.is_object() || self.has(heir)).unwrap_or(self.registry);
+                    let heir = heirs
+                        .find(|heir| !heir.is_object() || self.has(heir))
+                        .unwrap_or(self.registry);
                     let mut changes = hand_back(&self.states, object, &heir);
                     changes.extend(gas::hand_back(
                         &self.states,
                         object,
                         Some(&heir).filter(|heir| **heir != self.registry),
                     ));
-                    let rows = [instance_key(&self.registry, object).into(), counters_key(object), failing_key(object)];
-                    changes.extend(rows.into_iter().filter(|key| self.states.contains_key(key)).map(|key| (key, None)));
+                    let rows = [
+                        instance_key(&self.registry, object).into(),
+                        counters_key(object),
+                        failing_key(object),
+                    ];
+                    changes.extend(
+                        rows.into_iter()
+                            .filter(|key| self.states.contains_key(key))
+                            .map(|key| (key, None)),
+                    );
                     (changes, None)
                 }
                 changes => (changes, Some(Step::Remove)),
@@ -180,12 +222,25 @@ impl LiveObjects {
     }
 
     fn first_conversion(&self, old: &Digest, new: &Digest) -> Step {
-        let (Some(old), Some(new)) = (self.module(old), self.module(new)) else { return Step::Convert(0) };
-        index(new.description.built_indexes(&old.description).map(|(field, index)| field.prefix_of(index)).collect(), 0)
+        let (Some(old), Some(new)) = (self.module(old), self.module(new)) else {
+            return Step::Convert(0);
+        };
+        index(
+            new.description
+                .built_indexes(&old.description)
+                .map(|(field, index)| field.prefix_of(index))
+                .collect(),
+            0,
+        )
     }
 
     /// Calls the new program once: to fill an index, or its `upgrade`.
-    fn convert(&self, object: &Address, instance: &mut Instance, context: Context) -> (Changes, u64) {
+    fn convert(
+        &self,
+        object: &Address,
+        instance: &mut Instance,
+        context: Context,
+    ) -> (Changes, u64) {
         let Some(upgrade) = &mut instance.upgrade else { return (Changes::new(), 0) };
         let (old, new) = (self.module(&instance.program), self.module(&upgrade.program));
         let (Some(old), Some(new)) = (old, new) else {
@@ -200,18 +255,28 @@ impl LiveObjects {
             let called = Call::new(context, &self.states, MAX_FUEL).run(&*new, method, arguments);
             let called = admit(&self.storage(), &self.states, called);
             (fuel, changes) = (called.budget_fuel(), called.changes);
-            called.outcome.map(|answer| (answer, !changes.is_empty())).map_err(|failure| failure.text)
+            called
+                .outcome
+                .map(|answer| (answer, !changes.is_empty()))
+                .map_err(|failure| failure.text)
         };
         let next = match &upgrade.step {
-            Step::Index { prefixes, cursor: Some(cursor), calls } => fill(prefixes, cursor, *calls, run).map(Some),
-            Step::Convert(calls) if new.description.method(UPGRADE).is_some() => migrate(*calls, run),
+            Step::Index { prefixes, cursor: Some(cursor), calls } => {
+                fill(prefixes, cursor, *calls, run).map(Some)
+            }
+            Step::Convert(calls) if new.description.method(UPGRADE).is_some() => {
+                migrate(*calls, run)
+            }
             _ => Ok(None),
         };
         match next {
             Ok(Some(step)) => upgrade.step = step,
             Ok(None) => {
-                upgrade.step = Step::Clear([new.description.obsolete(&old.description), vec![SAVED.to_vec()]].concat());
-                (instance.program, instance.program_bytes) = (upgrade.program, upgrade.program_bytes);
+                upgrade.step = Step::Clear(
+                    [new.description.obsolete(&old.description), vec![SAVED.to_vec()]].concat(),
+                );
+                (instance.program, instance.program_bytes) =
+                    (upgrade.program, upgrade.program_bytes);
             }
             Err(error) => {
                 instance.error = error;
@@ -222,14 +287,14 @@ impl LiveObjects {
         (changes, fuel)
     }
 
-    /// Entries of a program's own under `from`, as they are to be under `to`; and the last of their keys if there are more. `behind`: the last key
-    /// that has been copied.
+    /// Entries of a program's own under `from`, as they are to be under `to`; and the last of their
+    /// keys if there are more. `behind`: the last key that has been copied.
     fn copy(&self, from: &[u8], to: &[u8], behind: &[u8]) -> (Changes, Option<Vec<u8>>) {
-        let first = if behind.is_empty() { [from, OWN].concat() } else { [from, behind, &[0]].concat() };
-        let entries = self
-            .states
-            .starting_at(&first)
-            .map_while(|(key, _)| Some((key.strip_prefix(from)?.to_vec(), self.states.get_shared(&key)?)));
+        let first =
+            if behind.is_empty() { [from, OWN].concat() } else { [from, behind, &[0]].concat() };
+        let entries = self.states.starting_at(&first).map_while(|(key, _)| {
+            Some((key.strip_prefix(from)?.to_vec(), self.states.get_shared(&key)?))
+        });
         let mut length = 0usize;
         let fits = |(_, value): &(Vec<u8>, Bytes)| {
             let before = length;
@@ -242,12 +307,14 @@ impl LiveObjects {
         (entries.into_iter().map(copy).collect(), last)
     }
 
-    /// Deletes entries of an object from `first` on: those that begin with it, or for [`OWN`] all of the program's.
+    /// Deletes entries of an object from `first` on: those that begin with it, or for [`OWN`] all
+    /// of the program's.
     fn delete(&self, object: &[u8], first: &[u8]) -> Changes {
         let start = [object, first].concat();
         let prefix = if first == OWN { object } else { &start };
         let entries = self.states.starting_at(&start);
-        let keys = entries.map(|(key, _)| key).take_while(|key| key.starts_with(prefix)).take(MOVE_MAX);
+        let keys =
+            entries.map(|(key, _)| key).take_while(|key| key.starts_with(prefix)).take(MOVE_MAX);
         keys.map(|key| (key.into(), None)).collect()
     }
 }
@@ -257,7 +324,11 @@ type Reply = Result<(Vec<u8>, bool), String>;
 
 /// The step that begins the next of these indexes.
 fn index(prefixes: Vec<Vec<u8>>, calls: u32) -> Step {
-    if prefixes.is_empty() { Step::Convert(0) } else { Step::Index { prefixes, cursor: None, calls } }
+    if prefixes.is_empty() {
+        Step::Convert(0)
+    } else {
+        Step::Index { prefixes, cursor: None, calls }
+    }
 }
 
 /// Lets the program add rows to the last of these indexes. Returns the next step.
@@ -268,9 +339,11 @@ fn fill(
     run: impl FnOnce(u32, &[u8]) -> Reply,
 ) -> Result<Step, String> {
     let Some((prefix, others)) = prefixes.split_last() else { return Ok(Step::Convert(0)) };
-    let arguments = answer(&(Value::from(&prefix[..]), Value::from(cursor))).map_err(|failure| failure.text)?;
+    let arguments =
+        answer(&(Value::from(&prefix[..]), Value::from(cursor))).map_err(|failure| failure.text)?;
     let ((reply, _), calls) = (run(FILL_INDEX, &arguments)?, calls.saturating_add(1));
-    match ciborium::de::from_reader_with_recursion_limit(reply.as_slice().take(CURSOR_BYTES_MAX), 0) {
+    match ciborium::de::from_reader_with_recursion_limit(reply.as_slice().take(CURSOR_BYTES_MAX), 0)
+    {
         Ok(Value::Null) => Ok(index(others.to_vec(), calls)),
         Ok(Value::Bytes(next)) if *next > *cursor && calls <= CONVERT_MAX => {
             Ok(Step::Index { prefixes: prefixes.to_vec(), cursor: Some(next), calls })

@@ -1,4 +1,5 @@
-//! Counts the bytes that an item takes from the shard's budget: all that replicas store or keep in memory because it has run.
+//! Counts the bytes that an item takes from the shard's budget: all that replicas store or keep in
+//! memory because it has run.
 
 use super::call::Called;
 use super::size::row_cost;
@@ -12,7 +13,8 @@ use smt_types::operation::{CALL_US, Notes};
 const CHANGE_BYTES: u64 = 32;
 const OUTCOME_BYTES: u64 = 128;
 
-/// Least bytes of an operation, for each [`CALL_US`] until it expires. Its lane stays in memory for so long, so this bounds the lanes.
+/// Least bytes of an operation, for each [`CALL_US`] until it expires. Its lane stays in memory for
+/// so long, so this bounds the lanes.
 const OPERATION_BYTES: u64 = 1 << 10;
 
 /// Bytes of the row that a credit becomes, beside the credit.
@@ -22,7 +24,8 @@ fn length(bytes: &[u8]) -> u64 {
     u64::try_from(bytes.len()).unwrap_or(u64::MAX)
 }
 
-/// The bytes of the rows at `changed`. `states` had `rows` rows before; only the additional ones need room in maps and trie.
+/// The bytes of the rows at `changed`. `states` had `rows` rows before; only the additional ones
+/// need room in maps and trie.
 pub(super) fn of_rows(states: &States, changed: &[Bytes], rows: usize) -> u64 {
     let (fixed, mut changed) = (row_cost(0, 0), changed.iter().collect::<SmallVec<[_; 8]>>());
     changed.sort_unstable();
@@ -48,12 +51,16 @@ pub(super) fn of_changes(states: &States, changes: &Changes) -> u64 {
 pub(super) fn of_call(Called { outcome, notes, .. }: &Called) -> u64 {
     let outcome = match outcome {
         Ok(answer) => length(answer),
-        Err(failure) => length(failure.kind.as_bytes()).saturating_add(length(failure.text.as_bytes())),
+        Err(failure) => {
+            length(failure.kind.as_bytes()).saturating_add(length(failure.text.as_bytes()))
+        }
     };
     let stored = if *notes == Notes::default() { 0 } else { length(&notes.to_bytes()) };
-    // The sender pays for the way there and back. So sending costs far more than delivering, and deliveries keep up.
+    // The sender pays for the way there and back. So sending costs far more than delivering, and
+    // deliveries keep up.
     let sent = notes.sent.iter().filter(|credit| !credit.is_reply());
-    let ways = sent.map(|credit| row_cost(CREDIT_KEY_BYTES, credit.to_bytes().len()).saturating_mul(2));
+    let ways =
+        sent.map(|credit| row_cost(CREDIT_KEY_BYTES, credit.to_bytes().len()).saturating_mul(2));
     ways.chain([outcome, stored]).fold(OUTCOME_BYTES, u64::saturating_add)
 }
 

@@ -19,7 +19,11 @@ impl Reader for Shard {
     }
 
     fn range(&self, _: Column, _: &[u8], from: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
-        self.rows.range(from.to_vec()..).take(limit).map(|(key, value)| (key.clone(), value.clone())).collect()
+        self.rows
+            .range(from.to_vec()..)
+            .take(limit)
+            .map(|(key, value)| (key.clone(), value.clone()))
+            .collect()
     }
 }
 
@@ -40,19 +44,24 @@ fn account(balance: u64) -> Account {
 
 impl Shard {
     fn new(accounts: u64) -> Shard {
-        let model: BTreeMap<_, _> = (0..accounts).map(|number| (address(number), account(1))).collect();
-        let leaves: Vec<_> = model.iter().map(|(address, account)| (address.0, Some(leaf_of(account)))).collect();
+        let model: BTreeMap<_, _> =
+            (0..accounts).map(|number| (address(number), account(1))).collect();
+        let leaves: Vec<_> =
+            model.iter().map(|(address, account)| (address.0, Some(leaf_of(account)))).collect();
         let mut trie = Trie::new(0);
         trie.update(&leaves).unwrap();
-        let rows = Extent::bulk(Side::First, &trie).map(|write| (write.key, write.value.unwrap())).collect();
+        let rows = Extent::bulk(Side::First, &trie)
+            .map(|write| (write.key, write.value.unwrap()))
+            .collect();
         Shard { saved: Saved::whole(&trie), trie, model, rows }
     }
 
     /// Saves a cut, and returns the bytes that it has written.
     fn cut(&mut self, changed: impl IntoIterator<Item = (Address, Account)>) -> usize {
         let changed = Vec::from_iter(BTreeMap::from_iter(changed));
-        let leaf =
-            |(address, account): &(Address, Account)| (address.0, account.kept_at(address).as_ref().map(leaf_of));
+        let leaf = |(address, account): &(Address, Account)| {
+            (address.0, account.kept_at(address).as_ref().map(leaf_of))
+        };
         self.trie.update(&changed.iter().map(leaf).collect::<Vec<_>>()).unwrap();
         for (address, account) in &changed {
             match account.kept_at(address) {
@@ -62,7 +71,10 @@ impl Shard {
         }
         let mut writes = Vec::new();
         self.saved.save(&changed, &self.trie, &mut writes);
-        let bytes = writes.iter().map(|write| write.key.len() + write.value.as_ref().map_or(0, Vec::len)).sum();
+        let bytes = writes
+            .iter()
+            .map(|write| write.key.len() + write.value.as_ref().map_or(0, Vec::len))
+            .sum();
         for Write { key, value, .. } in writes {
             match value {
                 Some(value) => self.rows.insert(key, value),
@@ -93,11 +105,16 @@ fn the_rows_give_the_state_after_every_cut() {
         shard.restart();
         for cut in 0..150 {
             let count = [0, 1, 3, 70, 1, 1, 400][usize::try_from(cut % 7).unwrap()];
-            let random = |index: u64| u64::from_le_bytes(address(cut << 32 | index).0[..8].try_into().unwrap());
-            let keys = (0..count).map(|index| (address(random(index) % (accounts + 500)), account(cut)));
+            let random = |index: u64| {
+                u64::from_le_bytes(address(cut << 32 | index).0[..8].try_into().unwrap())
+            };
+            let keys =
+                (0..count).map(|index| (address(random(index) % (accounts + 500)), account(cut)));
             // An object's account is deleted when it becomes empty.
             let objects = (0..count / 3).map(|index| random(index) % 200);
-            shard.cut(keys.chain(objects.map(|number| (object_near(&address(number), number), account(cut % 2)))));
+            shard.cut(keys.chain(
+                objects.map(|number| (object_near(&address(number), number), account(cut % 2))),
+            ));
             shard.restart();
         }
         assert!(shard.saved.extent.first > 0, "no row was deleted among {accounts} accounts");
@@ -109,10 +126,16 @@ fn accounts_that_come_and_go_ahead_of_the_sweep_do_not_make_the_log_grow() {
     let (mut shard, mut objects) = (Shard::new(5_000), Vec::new());
     for cut in 0..300 {
         let cursor = shard.saved.cursors.back().unwrap().next;
-        let ahead =
-            *shard.model.keys().filter(|address| !address.is_object()).find(|key| **key > cursor).unwrap_or(&cursor);
+        let ahead = *shard
+            .model
+            .keys()
+            .filter(|address| !address.is_object())
+            .find(|key| **key > cursor)
+            .unwrap_or(&cursor);
         let new: Vec<_> = (0..100).map(|index| object_near(&ahead, cut * 100 + index)).collect();
-        let emptied = std::mem::replace(&mut objects, new.clone()).into_iter().map(|object| (object, account(0)));
+        let emptied = std::mem::replace(&mut objects, new.clone())
+            .into_iter()
+            .map(|object| (object, account(0)));
         shard.cut(emptied.chain(new.into_iter().map(|object| (object, account(1)))));
         assert!(shard.overhead() < 4.5, "{} times the state after cut {cut}", shard.overhead());
     }
@@ -122,13 +145,20 @@ fn accounts_that_come_and_go_ahead_of_the_sweep_do_not_make_the_log_grow() {
 /// Runs cuts of a fiftieth of the accounts each, for three laps.
 fn no_cut_writes_more_than_four_times_the_median(accounts: u64) {
     let (mut shard, load) = (Shard::new(accounts), accounts / 50);
-    let payments =
-        |cut: u64| (0..load).map(move |index| (address((cut * load + index) * 7_919 % accounts), account(cut)));
+    let payments = |cut: u64| {
+        (0..load).map(move |index| (address((cut * load + index) * 7_919 % accounts), account(cut)))
+    };
     let mut bytes: Vec<usize> = (0..150).map(|cut| shard.cut(payments(cut))).collect();
     bytes.sort_unstable();
     let (median, largest) = (bytes[bytes.len() / 2], bytes[bytes.len() - 1]);
-    println!("{accounts} accounts: the median cut has written {median} bytes, and the largest {largest}");
-    assert!(largest <= 4 * median && shard.overhead() < 2.1, "{largest} and {median} bytes; {}", shard.overhead());
+    println!(
+        "{accounts} accounts: the median cut has written {median} bytes, and the largest {largest}"
+    );
+    assert!(
+        largest <= 4 * median && shard.overhead() < 2.1,
+        "{largest} and {median} bytes; {}",
+        shard.overhead()
+    );
     shard.restart();
 }
 

@@ -8,7 +8,8 @@ use crate::ledger::{CutParts, ShardLedger};
 use crate::objects::States;
 use smt_types::Address;
 
-/// The verified content of a snapshot, each account and row once. So it never holds more than the state that the head commits to.
+/// The verified content of a snapshot, each account and row once. So it never holds more than the
+/// state that the head commits to.
 #[derive(Debug)]
 pub struct Assembly {
     coverage: Coverage,
@@ -40,7 +41,8 @@ impl Assembly {
         Ok(())
     }
 
-    /// Builds the ledger. `limits` and `fee_account`: those of the genesis. Cost: some microseconds an account or row.
+    /// Builds the ledger. `limits` and `fee_account`: those of the genesis. Cost: some microseconds
+    /// an account or row.
     ///
     /// # Errors
     /// [`SnapshotError::Incomplete`] if chunks are missing.

@@ -1,4 +1,5 @@
-//! Verifies chunks, in any order and from anybody, and tracks which parts of a state they cover. It keeps none of their content.
+//! Verifies chunks, in any order and from anybody, and tracks which parts of a state they cover. It
+//! keeps none of their content.
 
 use super::chunk::{StateChunk, Tree};
 use super::{Head, SnapshotError};
@@ -60,7 +61,8 @@ impl Coverage {
         self.spans(tree).count
     }
 
-    /// How much is covered of the trie that lacks most, in hundredths of its key space. Keys are spread evenly.
+    /// How much is covered of the trie that lacks most, in hundredths of its key space. Keys are
+    /// spread evenly.
     #[must_use]
     pub fn percent(&self) -> u8 {
         self.accounts.percent().min(self.objects.percent())
@@ -73,7 +75,8 @@ impl Coverage {
         (spans.start, spans.depth)
     }
 
-    /// The first path of a trie from `from` on that nothing covers; `None` if all behind is covered.
+    /// The first path of a trie from `from` on that nothing covers; `None` if all behind is
+    /// covered.
     #[must_use]
     pub fn missing(&self, tree: Tree, from: &KeyPath) -> Option<KeyPath> {
         self.spans(tree).missing(from)
@@ -82,7 +85,9 @@ impl Coverage {
     /// The first place that nothing covers; `None` if the state is complete.
     #[must_use]
     pub fn first_missing(&self) -> Option<(Tree, KeyPath)> {
-        Tree::ALL.into_iter().find_map(|tree| Some((tree, self.missing(tree, &self.start(tree).0)?)))
+        Tree::ALL
+            .into_iter()
+            .find_map(|tree| Some((tree, self.missing(tree, &self.start(tree).0)?)))
     }
 
     /// Verifies a chunk and counts it as covered; with `asked`, only one that covers that place.
@@ -107,7 +112,8 @@ impl Coverage {
         let mut fresh = Fresh::default();
         match chunk.tree {
             Tree::Accounts if chunk.rows.is_empty() => {
-                fresh.accounts = leaves.iter().filter(is_fresh).map(account).collect::<Result<_, _>>()?;
+                fresh.accounts =
+                    leaves.iter().filter(is_fresh).map(account).collect::<Result<_, _>>()?;
             }
             Tree::Objects if are_rows_of(&chunk.rows, leaves) => {
                 let pairs = leaves.iter().zip(chunk.rows.iter());
@@ -115,7 +121,8 @@ impl Coverage {
             }
             _ => return Err(SnapshotError::Rows),
         }
-        spans.count = spans.count.saturating_add(fresh.accounts.len()).saturating_add(fresh.rows.len());
+        spans.count =
+            spans.count.saturating_add(fresh.accounts.len()).saturating_add(fresh.rows.len());
         spans.cover(span);
         Ok(fresh)
     }
@@ -129,9 +136,14 @@ impl Coverage {
 }
 
 fn account(leaf: &ChunkEntry) -> Result<(Address, Account), SnapshotError> {
-    let account = Account::from_bytes(&leaf.value, ACCOUNT_BYTES).map_err(|_| SnapshotError::Leaf)?;
+    let account =
+        Account::from_bytes(&leaf.value, ACCOUNT_BYTES).map_err(|_| SnapshotError::Leaf)?;
     // The header's supply is the trie's sum, so each balance has to be its leaf's.
-    if account.balance == Amount(leaf.sum) { Ok((Address(leaf.key), account)) } else { Err(SnapshotError::Leaf) }
+    if account.balance == Amount(leaf.sum) {
+        Ok((Address(leaf.key), account))
+    } else {
+        Err(SnapshotError::Leaf)
+    }
 }
 
 fn are_rows_of(rows: &[StateEntry], leaves: &[ChunkEntry]) -> bool {
@@ -157,7 +169,8 @@ impl Spans {
     /// For a trie whose keys all begin with `prefix`.
     fn new(root: Root, prefix: ShardAddress) -> Spans {
         let (depth, zeros) = (prefix.level(), KeyPath::new(&[0; 32]));
-        let start = (0..depth).fold(zeros, |path, at| path.with_trit(at, prefix.trit(at).unwrap_or_default()));
+        let start = (0..depth)
+            .fold(zeros, |path, at| path.with_trit(at, prefix.trit(at).unwrap_or_default()));
         // An empty trie has no chunk.
         let covered = (root == Root::EMPTY).then_some((start, None)).into_iter().collect();
         Spans { root, depth, start, covered, count: 0 }
@@ -165,7 +178,8 @@ impl Spans {
 
     fn cover(&mut self, span: Span) {
         let Span { mut from, mut until } = span;
-        let before_end = until.map_or_else(|| self.covered.range(..), |until| self.covered.range(..=until));
+        let before_end =
+            until.map_or_else(|| self.covered.range(..), |until| self.covered.range(..=until));
         let near = before_end.rev().take_while(|(_, end)| end.is_none_or(|end| end >= from));
         for first in near.map(|(first, _)| *first).collect::<Vec<_>>() {
             let end = self.covered.remove(&first).flatten();
@@ -191,7 +205,9 @@ impl Spans {
         const TRITS: u8 = 12;
         let position = |path: &KeyPath| {
             (0..TRITS).fold(0u64, |position, trit| {
-                position.saturating_mul(3).saturating_add(path.trit(self.depth.saturating_add(trit)).into())
+                position
+                    .saturating_mul(3)
+                    .saturating_add(path.trit(self.depth.saturating_add(trit)).into())
             })
         };
         let all = 3u64.pow(TRITS.into());
@@ -199,6 +215,10 @@ impl Spans {
             until.as_ref().map_or(all, position).saturating_sub(position(from))
         };
         let covered: u64 = self.covered.iter().map(part).sum();
-        covered.saturating_mul(100).checked_div(all).and_then(|part| u8::try_from(part).ok()).unwrap_or(100)
+        covered
+            .saturating_mul(100)
+            .checked_div(all)
+            .and_then(|part| u8::try_from(part).ok())
+            .unwrap_or(100)
     }
 }

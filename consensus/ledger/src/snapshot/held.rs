@@ -32,8 +32,9 @@ impl Held {
         self.epoch
     }
 
-    /// Sorts its rows for chunks, and returns about how many bytes all chunks have. That takes seconds for millions of rows, so call it on
-    /// another thread, with a copy. Otherwise the first chunk of objects takes as long.
+    /// Sorts its rows for chunks, and returns about how many bytes all chunks have. That takes
+    /// seconds for millions of rows, so call it on another thread, with a copy. Otherwise the first
+    /// chunk of objects takes as long.
     #[must_use]
     pub fn prepare(&self) -> usize {
         self.leaves.saturating_mul(LEAF_BYTES).saturating_add(self.objects.bytes())

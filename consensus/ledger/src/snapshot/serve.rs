@@ -23,11 +23,13 @@ const CELL_BYTES: usize = 128;
 /// What the old versions of the tries may take for a held cut of any size.
 const VERSION_BYTES: usize = 512 << 20;
 
-/// What they may take in addition for each of its accounts and rows, because a larger state takes longer to fetch.
+/// What they may take in addition for each of its accounts and rows, because a larger state takes
+/// longer to fetch.
 const VERSION_BYTES_PER_LEAF: usize = 384;
 
 impl ShardLedger {
-    /// Keeps the newest cut readable from now on, instead of one held before. See [`Held::prepare`].
+    /// Keeps the newest cut readable from now on, instead of one held before. See
+    /// [`Held::prepare`].
     ///
     /// # Panics
     /// If the next cut is being executed: the trie then has a part of it.
@@ -46,7 +48,8 @@ impl ShardLedger {
         });
     }
 
-    /// Lets the held cut go, and returns it: dropping it takes a moment for each row, which another thread can spend.
+    /// Lets the held cut go, and returns it: dropping it takes a moment for each row, which another
+    /// thread can spend.
     pub fn release(&mut self) -> Option<Held> {
         let held = self.held.take()?;
         self.trie.prune(u64::MAX);
@@ -60,11 +63,14 @@ impl ShardLedger {
         self.held.as_ref()
     }
 
-    /// By how many bytes the tries have grown since the cut was held: old versions, and new leaves. This is the one cost of a held cut that
-    /// grows with time. Its rows cost no more than they did when it was the newest.
+    /// By how many bytes the tries have grown since the cut was held: old versions, and new leaves.
+    /// This is the one cost of a held cut that grows with time. Its rows cost no more than they did
+    /// when it was the newest.
     #[must_use]
     pub fn held_bytes(&self) -> usize {
-        self.held.as_ref().map_or(0, |held| self.cells().saturating_sub(held.cells).saturating_mul(CELL_BYTES))
+        self.held
+            .as_ref()
+            .map_or(0, |held| self.cells().saturating_sub(held.cells).saturating_mul(CELL_BYTES))
     }
 
     /// The value of [`ShardLedger::held_bytes`] above which the cut is to be released.
@@ -97,7 +103,8 @@ impl ShardLedger {
     }
 }
 
-/// The first depth at which an even spread leaves no more than a chunk in a slot. `bytes`: those of all rows.
+/// The first depth at which an even spread leaves no more than a chunk in a slot. `bytes`: those of
+/// all rows.
 fn slot(view: &View<'_>, mut bytes: usize) -> u8 {
     let (mut slot, mut leaves) = (view.root_depth(), view.len());
     while leaves > CHUNK_LEAVES || bytes > CHUNK_ROW_BYTES {
@@ -112,7 +119,11 @@ fn object_chunk(view: &View<'_>, pinned: &Pinned, path: &KeyPath) -> Option<Stat
         let chunk = chunk_at(view, path, slot, leaves_max)?;
         let (first, count) = (chunk.entries().first()?, chunk.entries().len());
         if let Some(rows) = pinned.rows(&first.key, count, CHUNK_ROW_BYTES_MAX) {
-            return Some(StateChunk { tree: Tree::Objects, leaves: chunk.encode(), rows: Bounded::truncated(rows) });
+            return Some(StateChunk {
+                tree: Tree::Objects,
+                leaves: chunk.encode(),
+                rows: Bounded::truncated(rows),
+            });
         }
         leaves_max = count / 2;
     }
@@ -141,8 +152,11 @@ mod tests {
         let mut ledger = ShardLedger::genesis(&genesis, ShardAddress::ROOT).unwrap().0;
         overwrite(&mut ledger, 1);
         ledger.hold();
-        let chunk = |ledger: &ShardLedger| ledger.held_chunk(Tree::Objects, &KeyPath::new(&[0; 32]));
-        let is_remembered = |ledger: &ShardLedger| ledger.objects.prove(Epoch(1), &Default::default(), &[]).is_some();
+        let chunk =
+            |ledger: &ShardLedger| ledger.held_chunk(Tree::Objects, &KeyPath::new(&[0; 32]));
+        let is_remembered = |ledger: &ShardLedger| {
+            ledger.objects.prove(Epoch(1), &Default::default(), &[]).is_some()
+        };
         let first = chunk(&ledger).unwrap();
         // Each cut replaces 6.25 MiB, which count as 9.5.
         for byte in 2..=30 {

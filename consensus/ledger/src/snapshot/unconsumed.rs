@@ -1,4 +1,5 @@
-//! Credits on their way to an adjacent shard. A replica that takes over a state must be able to send them, however many they are.
+//! Credits on their way to an adjacent shard. A replica that takes over a state must be able to
+//! send them, however many they are.
 
 use super::{Head, SnapshotError};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -16,12 +17,14 @@ pub struct Outbox {
     pub destination: ShardAddress,
     /// How many of its credits that shard has consumed. Nothing proves this number.
     pub consumed: u64,
-    /// The newest header up to the state's epoch that lists this outbox. There may be none if a later one lists it.
+    /// The newest header up to the state's epoch that lists this outbox. There may be none if a
+    /// later one lists it.
     pub shown_by: Option<CertifiedHeader>,
 }
 
 impl Outbox {
-    /// Checks that the state of `head` has this outbox, and that the header is certified and shows the same. Returns its backlog.
+    /// Checks that the state of `head` has this outbox, and that the header is certified and shows
+    /// the same. Returns its backlog.
     ///
     /// # Errors
     /// [`SnapshotError`].
@@ -32,11 +35,14 @@ impl Outbox {
         checker: &dyn Checker,
     ) -> Result<Backlog, SnapshotError> {
         let Outbox { destination, consumed, ref shown_by } = *self;
-        let sent = head.opening.links.with(destination).ok_or(SnapshotError::Outbox(destination))?.sent;
+        let sent =
+            head.opening.links.with(destination).ok_or(SnapshotError::Outbox(destination))?.sent;
         if let Some(certified) = shown_by {
             super::verify_header(certified, succession, checker)?;
             let is_early = certified.header.epoch <= head.opening.certified.header.epoch;
-            if !is_early || certified.changes.with(destination).is_none_or(|change| change.sent != sent) {
+            if !is_early
+                || certified.changes.with(destination).is_none_or(|change| change.sent != sent)
+            {
                 return Err(SnapshotError::Outbox(destination));
             }
         }
@@ -50,7 +56,8 @@ impl Outbox {
     }
 }
 
-/// Verifies the parcels of an outbox that are not consumed, from the newest backwards. It keeps none of them.
+/// Verifies the parcels of an outbox that are not consumed, from the newest backwards. It keeps
+/// none of them.
 #[derive(Clone, Copy, Debug)]
 pub struct Backlog {
     destination: ShardAddress,
@@ -77,7 +84,8 @@ impl Backlog {
     /// [`SnapshotError::Outbox`] if it has anything else. Nothing has changed then.
     pub fn take(&mut self, stretch: &Stretch) -> Result<(), SnapshotError> {
         let mut descent = self.descent;
-        let taken = descent.take(stretch, self.consumed).filter(|taken| taken.len() == stretch.0.len());
+        let taken =
+            descent.take(stretch, self.consumed).filter(|taken| taken.len() == stretch.0.len());
         taken.map(|_| self.descent = descent).ok_or(SnapshotError::Outbox(self.destination))
     }
 }

@@ -8,8 +8,8 @@ use smt_types::crypto::SecretKey;
 use smt_types::report::SourceCount;
 use smt_types::signer::Keys;
 use smt_types::{
-    Address, Amount, CutValue, DenseTime, Digest, Epoch, Genesis, Lamport, NetworkId, Payment, Seq, ShardAddress,
-    SignedPayment, Slot,
+    Address, Amount, CutValue, DenseTime, Digest, Epoch, Genesis, Lamport, NetworkId, Payment, Seq,
+    ShardAddress, SignedPayment, Slot,
 };
 
 pub const NETWORK: NetworkId = NetworkId(7);
@@ -82,7 +82,8 @@ pub fn keys(shard: u32, replica: u8) -> Keys {
 /// A genesis with a committee of 3 per shard.
 pub fn genesis(level: u8, mut accounts: Vec<(Address, Amount)>) -> Genesis {
     accounts.sort();
-    let committee = |shard| Bounded::new((0..3).map(|replica| keys(shard, replica).prove()).collect()).unwrap();
+    let committee =
+        |shard| Bounded::new((0..3).map(|replica| keys(shard, replica).prove()).collect()).unwrap();
     Genesis::development(
         NETWORK,
         level,
@@ -93,13 +94,24 @@ pub fn genesis(level: u8, mut accounts: Vec<(Address, Amount)>) -> Genesis {
 
 /// A ledger whose genesis gives `balances`.
 pub fn ledger(shard: ShardAddress, balances: &[(Address, u64)]) -> ShardLedger {
-    let mut accounts: Vec<_> = balances.iter().map(|(address, balance)| (*address, Amount(*balance))).collect();
+    let mut accounts: Vec<_> =
+        balances.iter().map(|(address, balance)| (*address, Amount(*balance))).collect();
     accounts.sort();
-    let genesis = Genesis::development(NETWORK, shard.level(), Bounded::default(), Bounded::new(accounts).unwrap());
+    let genesis = Genesis::development(
+        NETWORK,
+        shard.level(),
+        Bounded::default(),
+        Bounded::new(accounts).unwrap(),
+    );
     ShardLedger::genesis(&genesis, shard).unwrap().0
 }
 
-pub fn value(shard: ShardAddress, epoch: u64, voids: &[Slot], consumed: &[(ShardAddress, u64, u64)]) -> CutValue {
+pub fn value(
+    shard: ShardAddress,
+    epoch: u64,
+    voids: &[Slot],
+    consumed: &[(ShardAddress, u64, u64)],
+) -> CutValue {
     let mut voids = voids.to_vec();
     voids.sort();
     let source = |(source, count, epoch): &(ShardAddress, u64, u64)| SourceCount {
@@ -123,7 +135,8 @@ pub fn value(shard: ShardAddress, epoch: u64, voids: &[Slot], consumed: &[(Shard
     }
 }
 
-/// Credits as a source would send them if each came from a cut of its own, continuing the channel `before`.
+/// Credits as a source would send them if each came from a cut of its own, continuing the channel
+/// `before`.
 pub fn parcels(mut before: Channel, credits: &[Credit]) -> Vec<Parcel> {
     let parcel = |credit: &Credit| {
         let parcel = Parcel::new(before, vec![credit.clone()]).unwrap();

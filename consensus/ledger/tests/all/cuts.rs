@@ -30,12 +30,18 @@ fn refused(
     payments: &[&SignedPayment],
     credits: &[(ShardAddress, Vec<Credit>)],
 ) -> CutError {
-    let credits = &Vec::from_iter(credits.iter().map(|(source, list)| (*source, parcels(Channel::default(), list))));
-    let (before, live, mut writes) = (ledger.writes(), format!("{:?}", ledger.ahead().collect::<Vec<_>>()), Vec::new());
+    let credits = &Vec::from_iter(
+        credits.iter().map(|(source, list)| (*source, parcels(Channel::default(), list))),
+    );
+    let (before, live, mut writes) =
+        (ledger.writes(), format!("{:?}", ledger.ahead().collect::<Vec<_>>()), Vec::new());
     let payments = &known(payments);
     let error = ledger.check_cut(value, payments, credits).unwrap_err();
     assert_eq!(ledger.decide(value, payments, credits, &mut writes).unwrap_err(), error);
-    assert_eq!((ledger.writes(), format!("{:?}", ledger.ahead().collect::<Vec<_>>())), (before, live));
+    assert_eq!(
+        (ledger.writes(), format!("{:?}", ledger.ahead().collect::<Vec<_>>())),
+        (before, live)
+    );
     assert!(writes.is_empty());
     error
 }
@@ -45,7 +51,11 @@ fn known<'a>(payments: &[&'a SignedPayment]) -> Vec<Known<'a>> {
 }
 
 /// Answers what fell out of the live state.
-fn decide(ledger: &mut ShardLedger, value: &CutValue, payments: &[&SignedPayment]) -> Vec<PaymentId> {
+fn decide(
+    ledger: &mut ShardLedger,
+    value: &CutValue,
+    payments: &[&SignedPayment],
+) -> Vec<PaymentId> {
     let (mut writes, payments) = (Vec::new(), known(payments));
     let (_, snapshot) = ledger.decide(value, &payments, &[], &mut writes).unwrap();
     assert!(!writes.is_empty());
@@ -62,7 +72,10 @@ fn each_error_is_given_for_its_fault_and_changes_nothing() {
     let (first, second) = (a.pay(0, b.address, 1), a.pay(0, b.address, 2));
     let error = refused(&mut own, &plain, &[&first, &second], &[]);
     let (id, other) = (first.payment.id(), second.payment.id());
-    assert_eq!(error, CutError::TwoAtSlot { slot: a.slot(0), first: id.min(other), second: id.max(other) });
+    assert_eq!(
+        error,
+        CutError::TwoAtSlot { slot: a.slot(0), first: id.min(other), second: id.max(other) }
+    );
     assert_eq!(error, refused(&mut own, &plain, &[&second, &first], &[]));
 
     let gap = refused(&mut own, &plain, &[&a.pay(0, b.address, 1), &a.pay(2, b.address, 1)], &[]);
@@ -75,8 +88,14 @@ fn each_error_is_given_for_its_fault_and_changes_nothing() {
     let void = refused(&mut own, &value(HERE, 1, &[far.slot(0)], &[]), &[], &[]);
     assert_eq!(void, CutError::Gap { slot: far.slot(0), next: Seq(0) });
 
-    assert_eq!(refused(&mut own, &plain, &[&a.pay(0, far.address, 51)], &[]), CutError::Negative(a.address));
-    assert_eq!(refused(&mut own, &plain, &[&far.pay(0, a.address, 1)], &[]), CutError::Negative(far.address));
+    assert_eq!(
+        refused(&mut own, &plain, &[&a.pay(0, far.address, 51)], &[]),
+        CutError::Negative(a.address)
+    );
+    assert_eq!(
+        refused(&mut own, &plain, &[&far.pay(0, a.address, 1)], &[]),
+        CutError::Negative(far.address)
+    );
 
     let from = |source, count| value(HERE, 1, &[], &[(source, count, 1)]);
     let all_money = vec![(THERE, vec![credit(far, b, u64::MAX)])];
@@ -94,7 +113,10 @@ fn each_error_is_given_for_its_fault_and_changes_nothing() {
         (HERE, vec![credit(a, b, 1)], 0),
         (ShardAddress::ROOT, vec![good], 0),
     ] {
-        assert_eq!(refused(&mut own, &from(source, 2), &[], &[(source, list)]), foreign(source, number));
+        assert_eq!(
+            refused(&mut own, &from(source, 2), &[], &[(source, list)]),
+            foreign(source, number)
+        );
     }
     let mut last = ledger(HERE, &[(a.address, 50)]);
     decide(&mut last, &plain, &[&first]);
@@ -113,11 +135,12 @@ fn credits_not_named_in_the_value_do_not_count() {
     let mut writes = Vec::new();
     let (_, after) = own.decide(&value(HERE, 1, &[], &[]), &[], &given, &mut writes).unwrap();
     assert_eq!(after.supply, Amount(50));
-    let (_, after) = own.decide(&value(HERE, 2, &[], &[(THERE, 1, 4)]), &[], &given, &mut writes).unwrap();
+    let (_, after) =
+        own.decide(&value(HERE, 2, &[], &[(THERE, 1, 4)]), &[], &given, &mut writes).unwrap();
     assert_eq!(after.supply, Amount(55));
     assert_eq!(own.levels().levels[0][1].epoch, 4);
-    // The same value again: its count is no longer above the cursor, so its epoch says nothing either, even where the link
-    // changes by a payment there.
+    // The same value again: its count is no longer above the cursor, so its epoch says nothing
+    // either, even where the link changes by a payment there.
     let paid = a.pay(0, far.address, 1);
     let replay = value(HERE, 3, &[], &[(THERE, 1, 9)]);
     let (_, after) = own.decide(&replay, &known(&[&paid]), &given, &mut writes).unwrap();
@@ -133,7 +156,9 @@ fn a_cut_consumes_only_whole_parcels_that_continue_its_cursor() {
     let all = owners(1, 2);
     let (a, far) = (&all[0][0], &all[2][0]);
     let (own, credits) = (ledger(HERE, &[(a.address, 50)]), [credit(far, a, 5), credit(far, a, 7)]);
-    let check = |count, parcels| own.check_cut(&value(HERE, 1, &[], &[(THERE, count, 1)]), &[], &[(THERE, parcels)]);
+    let check = |count, parcels| {
+        own.check_cut(&value(HERE, 1, &[], &[(THERE, count, 1)]), &[], &[(THERE, parcels)])
+    };
     let foreign = Err(CutError::ForeignCredit { source_shard: THERE, number: 0 });
     let both = smt_types::credit::Parcel::pack(Channel::default(), credits.clone()).unwrap();
     assert_eq!(check(2, both.clone()), Ok(()));
@@ -141,12 +166,15 @@ fn a_cut_consumes_only_whole_parcels_that_continue_its_cursor() {
     assert_eq!(check(2, parcels(Channel::default(), &credits).split_off(1)), foreign);
 }
 
-/// Whatever the slices, the outcome is the same. Until the last one, the ledger shows the cut before.
+/// Whatever the slices, the outcome is the same. Until the last one, the ledger shows the cut
+/// before.
 #[test]
 fn slices_do_not_show() {
     let all = owners(1, 30);
     let (payers, payees) = all[0].split_at(15);
-    let pay = |(payer, payee): (&Owner, &Owner)| [payer.pay(0, payee.address, 8), payer.pay(1, all[2][0].address, 1)];
+    let pay = |(payer, payee): (&Owner, &Owner)| {
+        [payer.pay(0, payee.address, 8), payer.pay(1, all[2][0].address, 1)]
+    };
     let payments: Vec<SignedPayment> = payers.iter().zip(payees).flat_map(pay).collect();
     let (payments, cut) = (known(&payments.iter().collect::<Vec<_>>()), value(HERE, 1, &[], &[]));
     let outcome = |each: u64, slice| {
@@ -160,10 +188,16 @@ fn slices_do_not_show() {
             }
             steps += 1;
             assert!(own.is_executing() && own.account_proof(&payers[0].address).is_none());
-            assert_eq!((writes.len(), own.state_root(), own.epoch()), (0, start.state_root(), start.epoch()));
+            assert_eq!(
+                (writes.len(), own.state_root(), own.epoch()),
+                (0, start.state_root(), start.epoch())
+            );
             assert_eq!((own.account(&payees[0].address), own.account_count()), (None, 15));
             let then = own.accounts_at(start.epoch()).unwrap().build().unwrap();
-            assert_eq!(Some(then.account_proof(&payers[0].address)), start.account_proof(&payers[0].address));
+            assert_eq!(
+                Some(then.account_proof(&payers[0].address)),
+                start.account_proof(&payers[0].address)
+            );
         };
         (steps, (arrivals, snapshot, writes, own.writes()))
     };
@@ -173,11 +207,13 @@ fn slices_do_not_show() {
         let (steps, sliced) = outcome(9, slice);
         assert_eq!((steps, &sliced), (want, &whole), "{slice}");
     }
-    // If payees could come before those who pay them, there might be more money on the way than a sum can hold.
+    // If payees could come before those who pay them, there might be more money on the way than a
+    // sum can hold.
     assert_eq!(outcome(u64::MAX / 15, 7).0, 1);
 }
 
-/// Confluence breaks without unsigned balances: the schedule of the rule "applied only when funded".
+/// Confluence breaks without unsigned balances: the schedule of the rule "applied only when
+/// funded".
 #[test]
 fn join_of_reports_with_negative_intermediates_is_negative() {
     let all = owners(1, 3);
@@ -193,21 +229,32 @@ fn join_of_reports_with_negative_intermediates_is_negative() {
         *signed.entry(payment.payer.address()).or_default() -= i128::from(payment.amount.0);
         *signed.entry(payment.payee).or_default() += i128::from(payment.amount.0);
     }
-    // X has applied `spending` alone, Y reported before it applied anything: their union is negative at b.
+    // X has applied `spending` alone, Y reported before it applied anything: their union is
+    // negative at b.
     assert_eq!(signed[&b.address], -10);
     let mut own = ledger(HERE, &balances);
-    assert_eq!(refused(&mut own, &value(HERE, 1, &[], &[]), &joined_by_signed, &[]), CutError::Negative(b.address));
+    assert_eq!(
+        refused(&mut own, &value(HERE, 1, &[], &[]), &joined_by_signed, &[]),
+        CutError::Negative(b.address)
+    );
 
     // Ours holds it until the funding is here, so every report that has it is non-negative.
     assert_eq!(own.apply((&spending).into()), Err(ApplyError::Unfunded { balance: Amount(0) }));
     own.apply((&funding).into()).unwrap();
-    assert_eq!(own.apply((&spending).into()), Err(ApplyError::Unfunded { balance: Amount(0) }), "not final yet");
+    assert_eq!(
+        own.apply((&spending).into()),
+        Err(ApplyError::Unfunded { balance: Amount(0) }),
+        "not final yet"
+    );
     own.credit((&funding).into());
     own.apply((&spending).into()).unwrap();
     let report: Vec<_> = own.ahead().map(|(slot, _)| slot).collect();
     assert!(report.contains(&a.slot(0)) && report.contains(&b.slot(0)));
     decide(&mut own, &value(HERE, 1, &[], &[]), &[&spending, &funding]);
-    assert_eq!(own.cut_account(&c.address), Some(Account { balance: Amount(10), next_seq: Seq(0) }));
+    assert_eq!(
+        own.cut_account(&c.address),
+        Some(Account { balance: Amount(10), next_seq: Seq(0) })
+    );
 }
 
 #[test]
@@ -217,7 +264,10 @@ fn apply_asks_for_seq_and_funds() {
     let mut own = ledger(HERE, &[(a.address, 10)]);
     assert_eq!(own.account(&b.address), None);
     assert_eq!(own.apply((&a.pay(1, b.address, 1)).into()), Err(ApplyError::Seq { next: Seq(0) }));
-    assert_eq!(own.apply((&a.pay(0, b.address, 11)).into()), Err(ApplyError::Unfunded { balance: Amount(10) }));
+    assert_eq!(
+        own.apply((&a.pay(0, b.address, 11)).into()),
+        Err(ApplyError::Unfunded { balance: Amount(10) })
+    );
     assert!(own.apply((&far.pay(0, a.address, 0)).into()).is_err());
     for payment in [a.pay(0, b.address, 4), a.pay(1, a.address, 6), a.pay(2, far.address, 6)] {
         own.apply((&payment).into()).unwrap();
@@ -229,7 +279,8 @@ fn apply_asks_for_seq_and_funds() {
     assert_eq!(own.outbox(THERE).count, 0);
     let mut writes = Vec::new();
     let payments = [&a.pay(2, far.address, 6), &a.pay(1, a.address, 6), &a.pay(0, b.address, 4)];
-    let (_, snapshot) = own.decide(&value(HERE, 1, &[], &[]), &known(&payments), &[], &mut writes).unwrap();
+    let (_, snapshot) =
+        own.decide(&value(HERE, 1, &[], &[]), &known(&payments), &[], &mut writes).unwrap();
     assert_eq!((snapshot.supply, own.outbox(THERE).sum, own.ahead().count()), (Amount(4), 6, 0));
     assert_eq!(snapshot.changes.0[0].peer, THERE);
     assert_eq!(snapshot.levels.levels[0][1].sent, 6);
@@ -256,8 +307,14 @@ fn void_passes_the_slot_for_ever_and_takes_back_that_payment_alone() {
     assert_eq!(applied.state_root(), innocent.state_root());
     assert!(applied.ahead().eq([(c.slot(0), unrelated.payment.id())]));
     assert!(applied.credited().eq(applied.ahead()));
-    assert_eq!(applied.account(&a.address), Some(LiveAccount { balance: Amount(10), next_seq: Seq(1) }));
-    assert_eq!(applied.account(&b.address), Some(LiveAccount { balance: Amount(2), next_seq: Seq(0) }));
+    assert_eq!(
+        applied.account(&a.address),
+        Some(LiveAccount { balance: Amount(10), next_seq: Seq(1) })
+    );
+    assert_eq!(
+        applied.account(&b.address),
+        Some(LiveAccount { balance: Amount(2), next_seq: Seq(0) })
+    );
 
     // A late certificate of the voided payment is refused; the next slot goes on.
     assert_eq!(applied.apply((&lost).into()), Err(ApplyError::Seq { next: Seq(1) }));
@@ -265,11 +322,17 @@ fn void_passes_the_slot_for_ever_and_takes_back_that_payment_alone() {
     assert_eq!(applied.apply((&resting).into()), Err(ApplyError::Unfunded { balance: Amount(2) }));
     let root = innocent.state_root();
     for own in [&mut applied, &mut innocent] {
-        assert_eq!(decide(own, &value(HERE, 2, &[a.slot(0)], &[]), &[&lost, &later, &unrelated]), []);
+        assert_eq!(
+            decide(own, &value(HERE, 2, &[a.slot(0)], &[]), &[&lost, &later, &unrelated]),
+            []
+        );
     }
     assert_eq!(applied.state_root(), innocent.state_root());
     assert_ne!(applied.state_root(), root);
-    assert_eq!(applied.cut_account(&a.address), Some(Account { balance: Amount(0), next_seq: Seq(2) }));
+    assert_eq!(
+        applied.cut_account(&a.address),
+        Some(Account { balance: Amount(0), next_seq: Seq(2) })
+    );
 }
 
 /// A payment behind a voided slot stays applied: its certificate holds for its own slot.
@@ -297,7 +360,8 @@ fn void_of_an_account_never_paid_makes_one() {
     assert_eq!(own.account_count(), 1);
 }
 
-/// Beyond the fault bound two payments of one slot are certified: the decided cut wins over what was applied.
+/// Beyond the fault bound two payments of one slot are certified: the decided cut wins over what
+/// was applied.
 #[test]
 fn decided_payment_replaces_another_applied_at_its_slot() {
     let all = owners(1, 3);

@@ -1,10 +1,12 @@
-//! The interpreter goes from one instruction's handler to the next with a call that the optimiser has to turn into a jump. If it fails to
-//! for a single handler, a program that repeats that instruction overflows the stack of every replica.
+//! The interpreter goes from one instruction's handler to the next with a call that the optimiser
+//! has to turn into a jump. If it fails to for a single handler, a program that repeats that
+//! instruction overflows the stack of every replica.
 
 use smt_attacks::Source;
 use wasmi::{Caller, Config, Engine, Linker, Module, Store};
 
-/// Instructions: their types, the types of operands and result (`t` for their own), and their names.
+/// Instructions: their types, the types of operands and result (`t` for their own), and their
+/// names.
 const TYPED: &[(&str, &str, &str, &str)] = &[
     ("i32 i64 f32 f64", "t t", "t", "add sub mul"),
     ("i32 i64 f32 f64", "t t", "i32", "eq ne"),
@@ -71,37 +73,55 @@ fn for_each_type(text: &str) -> String {
     TYPES.map(|ty| text.replace('#', ty)).join(" ")
 }
 
-/// An instruction with its operands in constants, locals and registers, and with each use of its result. These have different handlers.
+/// An instruction with its operands in constants, locals and registers, and with each use of its
+/// result. These have different handlers.
 fn forms(operands: &str, result: &str, text: &str) -> String {
     let mut lists = vec![String::new()];
     for ty in operands.split_whitespace() {
-        let sources = ["#.const 3", "local.get $#", "global.get $#"].map(|source| source.replace('#', ty));
-        lists = lists.iter().flat_map(|list| sources.iter().map(move |source| format!("{list} {source}"))).collect();
+        let sources =
+            ["#.const 3", "local.get $#", "global.get $#"].map(|source| source.replace('#', ty));
+        lists = lists
+            .iter()
+            .flat_map(|list| sources.iter().map(move |source| format!("{list} {source}")))
+            .collect();
     }
-    let uses = ["global.set $out_#", "local.set $out_#", "#.eqz br_if 0", "#.eqz if nop else nop end", "#.eqz drop"];
+    let uses = [
+        "global.set $out_#",
+        "local.set $out_#",
+        "#.eqz br_if 0",
+        "#.eqz if nop else nop end",
+        "#.eqz drop",
+    ];
     let uses = match result {
         "" => &[""],
         "i32" | "i64" => &uses[..],
         _ => &uses[..2],
     };
-    let form =
-        |list: &str, used: &str| format!("block {} {} end\n", text.replace('@', list), used.replace('#', result));
+    let form = |list: &str, used: &str| {
+        format!("block {} {} end\n", text.replace('@', list), used.replace('#', result))
+    };
     lists.iter().flat_map(|list| uses.iter().map(move |used| form(list, used))).collect()
 }
 
-/// Runs an instruction between two calls of a host function, which must find the machine's stack at the same height.
+/// Runs an instruction between two calls of a host function, which must find the machine's stack at
+/// the same height.
 fn assert_stack_is_level(operands: &str, result: &str, text: &str) {
     let items = for_each_type(
-        "(global $# (mut #) (#.const 3)) (global $out_# (mut #) (#.const 0)) (func $same_# (param #) (result #) local.get 0 return)",
+        "(global $# (mut #) (#.const 3)) (global $out_# (mut #) (#.const 0)) (func $same_# (param \
+         #) (result #) local.get 0 return)",
     );
-    let (locals, start) = (for_each_type("(local $# #) (local $out_# #)"), for_each_type("global.get $# local.set $#"));
+    let (locals, start) = (
+        for_each_type("(local $# #) (local $out_# #)"),
+        for_each_type("global.get $# local.set $#"),
+    );
     let body = forms(operands, result, text);
     let more = format!(
         r#"{items} (func $nothing) (table 8 funcref) (elem func 0 0 0 0 0 0) (elem (i32.const 3) $nothing $fuel) (data "123456")
         (func (export "run") {locals} call $fuel drop {start} {body} call $fuel drop)"#
     );
     let engine = Engine::new(Config::default().consume_fuel(true));
-    let module = Module::new(&engine, Source { pages: 2, more, ..Source::new(&[]) }.module()).expect(text);
+    let module =
+        Module::new(&engine, Source { pages: 2, more, ..Source::new(&[]) }.module()).expect(text);
     let (mut linker, mut store) = (Linker::new(&engine), Store::new(&engine, Vec::new()));
     let probe = |mut caller: Caller<'_, Vec<usize>>| {
         let local = 0u64;
@@ -109,7 +129,11 @@ fn assert_stack_is_level(operands: &str, result: &str, text: &str) {
         local
     };
     store.set_fuel(u64::MAX).unwrap();
-    let instance = linker.func_wrap("smt", "fuel", probe).unwrap().instantiate_and_start(&mut store, &module).unwrap();
+    let instance = linker
+        .func_wrap("smt", "fuel", probe)
+        .unwrap()
+        .instantiate_and_start(&mut store, &module)
+        .unwrap();
     instance.get_typed_func::<(), ()>(&store, "run").unwrap().call(&mut store, ()).expect(text);
     let [first, .., last] = store.data()[..] else { panic!("the host was not called") };
     assert_eq!(first.abs_diff(last), 0, "`{text}` grows the stack");
@@ -129,7 +153,9 @@ fn timed_no_instruction_grows_the_stack_in_the_release() {
 
 fn run_every_instruction() {
     for (types, operands, result, names) in TYPED {
-        for (ty, name) in types.split(' ').flat_map(|ty| names.split(' ').map(move |name| (ty, name))) {
+        for (ty, name) in
+            types.split(' ').flat_map(|ty| names.split(' ').map(move |name| (ty, name)))
+        {
             let has_offset = name.starts_with("load") || name.starts_with("store");
             for offset in if has_offset { &["", "offset=70000"][..] } else { &[""] } {
                 assert_stack_is_level(
@@ -142,37 +168,55 @@ fn run_every_instruction() {
     }
     for (operands, result, text) in OTHERS {
         for ty in if operands.contains('#') { &TYPES[..] } else { &[""] } {
-            assert_stack_is_level(&operands.replace('#', ty), &result.replace('#', ty), &text.replace('#', ty));
+            assert_stack_is_level(
+                &operands.replace('#', ty),
+                &result.replace('#', ty),
+                &text.replace('#', ty),
+            );
         }
     }
 }
 
-/// No list of programs is sure to reach every path of every handler, so this reads their machine code. They are not generic, so the node
-/// links the same code.
+/// No list of programs is sure to reach every path of every handler, so this reads their machine
+/// code. They are not generic, so the node links the same code.
 #[test]
 #[cfg(all(target_arch = "x86_64", target_os = "linux"))]
 #[ignore = "checks the optimised build: scripts/test release"]
 fn timed_every_handler_jumps_to_the_next() {
     /// Functions that end a run, or only help a handler.
     const WITHOUT_JUMP: [&str; 3] = ["trap", "memory_copy_within", "memory_grow_outline"];
-    /// Each calls one function through a pointer, which is no handler: it copies values, or asks the limiter.
+    /// Each calls one function through a pointer, which is no handler: it copies values, or asks
+    /// the limiter.
     const WITH_CALL: [&str; 4] =
         ["branch_table_span_r", "branch_table_span_s", "memory_grow_outline", "table_grow_outline"];
 
     let mut objdump = std::process::Command::new("objdump");
-    objdump.args(["--disassemble", "--demangle", "--no-show-raw-insn"]).arg(std::env::current_exe().unwrap());
-    let listing = String::from_utf8(objdump.output().expect("objdump comes with the linker").stdout).unwrap();
+    objdump
+        .args(["--disassemble", "--demangle", "--no-show-raw-insn"])
+        .arg(std::env::current_exe().unwrap());
+    let listing =
+        String::from_utf8(objdump.output().expect("objdump comes with the linker").stdout).unwrap();
     let (mut count, mut wrong) = (0, Vec::new());
     for (head, code) in listing.split("\n\n").filter_map(|function| function.split_once(">:\n")) {
-        let Some((_, name)) = head.split_once(" <wasmi::engine::executor::handler::exec::") else { continue };
+        let Some((_, name)) = head.split_once(" <wasmi::engine::executor::handler::exec::") else {
+            continue;
+        };
         // A target relative to `rip` is a fixed function of another crate.
-        let computed = || code.lines().filter(|line| line.contains(" *") && !line.contains("(%rip)"));
-        let [jumps, calls] = ["\tjmp", "\tcall"].map(|kind| computed().filter(|line| line.contains(kind)).count());
-        if (jumps == 0 && !WITHOUT_JUMP.contains(&name)) || calls > usize::from(WITH_CALL.contains(&name)) {
+        let computed =
+            || code.lines().filter(|line| line.contains(" *") && !line.contains("(%rip)"));
+        let [jumps, calls] =
+            ["\tjmp", "\tcall"].map(|kind| computed().filter(|line| line.contains(kind)).count());
+        if (jumps == 0 && !WITHOUT_JUMP.contains(&name))
+            || calls > usize::from(WITH_CALL.contains(&name))
+        {
             wrong.push(name);
         }
         count += 1;
     }
     assert!(count > 1_000, "only {count} handlers: wasmi is not built with tail calls");
-    assert!(wrong.is_empty(), "{} of {count} handlers may call the next one: {wrong:?}", wrong.len());
+    assert!(
+        wrong.is_empty(),
+        "{} of {count} handlers may call the next one: {wrong:?}",
+        wrong.len()
+    );
 }

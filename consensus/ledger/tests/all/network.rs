@@ -1,10 +1,12 @@
-//! A whole network of ledgers under random schedules, against a ledger that counts signed balances naively.
+//! A whole network of ledgers under random schedules, against a ledger that counts signed balances
+//! naively.
 //!
-//! Three replicas a shard. Owners sign payments in their own order, replicas apply them in orders and subsets of their
-//! own, each cut is the union of two replicas' reports, credits are delivered late, in parts and again. Districts
-//! have three shards, so larger networks relay credits. After every cut the
-//! invariants are checked (numbers as in `docs/internals/protocol.md`): 2 confluence, 3 conservation with per-level sums,
-//! 4 cursor ≤ outbox, 6 exactly-once credit, 14 non-negative unions, and that the store gives the same state back.
+//! Three replicas a shard. Owners sign payments in their own order, replicas apply them in orders
+//! and subsets of their own, each cut is the union of two replicas' reports, credits are delivered
+//! late, in parts and again. Districts have three shards, so larger networks relay credits. After
+//! every cut the invariants are checked (numbers as in `docs/internals/protocol.md`): 2 confluence,
+//! 3 conservation with per-level sums, 4 cursor ≤ outbox, 6 exactly-once credit, 14 non-negative
+//! unions, and that the store gives the same state back.
 
 use crate::common::{Owner, Random, genesis, owners, value};
 use crate::store::Store;
@@ -30,7 +32,8 @@ struct Shard {
     /// All payments of owners here, as certified, and what a cut holds of them.
     certified: BTreeMap<Slot, SignedPayment>,
     joined: BTreeSet<Slot>,
-    /// The payments from other shards that were credited here, and the last seq of each pair of payer and payee among them.
+    /// The payments from other shards that were credited here, and the last seq of each pair of
+    /// payer and payee among them.
     credited: BTreeSet<PaymentId>,
     last_seqs: BTreeMap<(Address, Address), u64>,
     naive: BTreeMap<Address, i128>,
@@ -77,7 +80,10 @@ impl Network {
                 joined: BTreeSet::new(),
                 credited: BTreeSet::new(),
                 last_seqs: BTreeMap::new(),
-                naive: genesis.accounts_of(address).map(|(a, balance)| (a, i128::from(balance.0))).collect(),
+                naive: genesis
+                    .accounts_of(address)
+                    .map(|(a, balance)| (a, i128::from(balance.0)))
+                    .collect(),
             }
         });
         Network {
@@ -143,8 +149,10 @@ impl Network {
         let own = self.shards[shard_index].address;
         let left_out = self.random.below(3);
         // The union of two reports.
-        let reports = self.shards[shard_index].replicas.iter().enumerate().filter(|(i, _)| *i != left_out);
-        let union: BTreeSet<Slot> = reports.flat_map(|(_, replica)| replica.ahead().map(|(slot, _)| slot)).collect();
+        let reports =
+            self.shards[shard_index].replicas.iter().enumerate().filter(|(i, _)| *i != left_out);
+        let union: BTreeSet<Slot> =
+            reports.flat_map(|(_, replica)| replica.ahead().map(|(slot, _)| slot)).collect();
 
         let (mut consumed, mut credits, mut taken) = (Vec::new(), Vec::new(), Vec::new());
         for source in 0..self.shards.len() {
@@ -152,7 +160,8 @@ impl Network {
                 continue;
             }
             let list = self.outbox(&self.shards[source], own);
-            let count = self.shards[shard_index].replicas[0].cursor(self.shards[source].address).count;
+            let count =
+                self.shards[shard_index].replicas[0].cursor(self.shards[source].address).count;
             let cursor = list.partition_point(|parcel| parcel.after().count <= count);
             let replay = cursor > 0 && self.random.below(4) == 0;
             let (end, given) = if replay {
@@ -180,8 +189,14 @@ impl Network {
         for (replica, store) in shard.replicas.iter_mut().zip(&mut shard.stores) {
             // Any order, each at least once, some twice, and some of earlier cuts.
             let old = shard.joined.iter().filter(|_| self.random.below(2) == 0);
-            let mut payments: Vec<_> = union.iter().chain(old).map(|slot| &shard.certified[slot]).collect();
-            payments.extend(union.iter().filter(|_| self.random.below(3) == 0).map(|slot| &shard.certified[slot]));
+            let mut payments: Vec<_> =
+                union.iter().chain(old).map(|slot| &shard.certified[slot]).collect();
+            payments.extend(
+                union
+                    .iter()
+                    .filter(|_| self.random.below(3) == 0)
+                    .map(|slot| &shard.certified[slot]),
+            );
             self.random.shuffle(&mut payments);
             let root = replica.state_root();
             let payments: Vec<Known<'_>> = payments.into_iter().map(Known::from).collect();
@@ -194,11 +209,17 @@ impl Network {
             let mut writes = Vec::new();
             let slice = 1 + self.random.below(8);
             let mut arrivals = replica.begin_cut(&value, &payments, &credits, slice).unwrap();
-            let snapshot = std::iter::repeat_with(|| replica.continue_cut(&mut writes)).find_map(|done| done).unwrap();
+            let snapshot = std::iter::repeat_with(|| replica.continue_cut(&mut writes))
+                .find_map(|done| done)
+                .unwrap();
             assert_eq!(snapshot.displaced, []);
             for joined in &mut arrivals.joined {
                 let given = &payments[usize::try_from(joined.index).unwrap()];
-                assert_eq!((given.slot, given.id), (joined.slot, joined.id), "it says which payment it means");
+                assert_eq!(
+                    (given.slot, given.id),
+                    (joined.slot, joined.id),
+                    "it says which payment it means"
+                );
                 // Each replica was given them in an order of its own.
                 joined.index = 0;
             }
@@ -225,7 +246,8 @@ impl Network {
         for (_, _, credit) in arrived(own, &taken) {
             assert!(shard.credited.insert(credit.payment), "6: exactly once");
             assert!(
-                shard.last_seqs.insert((credit.payer, credit.payee), credit.seq.0) < Some(credit.seq.0),
+                shard.last_seqs.insert((credit.payer, credit.payee), credit.seq.0)
+                    < Some(credit.seq.0),
                 "in order"
             );
             self.stats.new_accounts += usize::from(!shard.naive.contains_key(&credit.payee));
@@ -235,14 +257,19 @@ impl Network {
         let all = taken.iter().flat_map(|(_, parcels)| parcels).flat_map(Parcel::credits);
         self.stats.relayed += all.filter(|credit| !own.contains(&credit.payee)).count();
         self.stats.joined += union.len();
-        assert_eq!(shard.replicas[0].account_count(), shard.naive.len(), "a relay opens no account");
+        assert_eq!(
+            shard.replicas[0].account_count(),
+            shard.naive.len(),
+            "a relay opens no account"
+        );
         self.check(shard_index);
     }
 
     fn check(&self, shard_index: usize) {
         let shard = &self.shards[shard_index];
         for (replica, store) in shard.replicas.iter().zip(&shard.stores) {
-            // The cut is the naive ledger's, live is that and what is ahead: credited only where it is final.
+            // The cut is the naive ledger's, live is that and what is ahead: credited only where it
+            // is final.
             let mut live = shard.naive.clone();
             let credited: BTreeSet<_> = replica.credited().collect();
             for (slot, id) in replica.ahead() {
@@ -255,7 +282,8 @@ impl Network {
             }
             for owner in self.owners.iter().filter(|owner| shard.address.contains(&owner.address)) {
                 let address = owner.address;
-                let cut = replica.cut_account(&address).map(|account| i128::from(account.balance.0));
+                let cut =
+                    replica.cut_account(&address).map(|account| i128::from(account.balance.0));
                 assert_eq!(cut, shard.naive.get(&address).copied());
                 let now = replica.account(&address).map(|account| i128::from(account.balance.0));
                 assert_eq!(now, live.get(&address).copied());
@@ -275,32 +303,49 @@ impl Network {
         self.check_conservation();
     }
 
-    /// 3 and 4, over the newest cuts of all shards, and every per-level sum against the payments themselves.
+    /// 3 and 4, over the newest cuts of all shards, and every per-level sum against the payments
+    /// themselves.
     fn check_conservation(&self) {
         let mut total = 0u128;
         for shard in &self.shards {
             let ledger = &shard.replicas[0];
             total += u128::from(ledger.supply().0);
             let mut levels = SierpinskiClock::new(self.level);
-            // It has sent its own payments and all that it has consumed for others, each towards its payee.
-            let own =
-                shard.joined.iter().map(|slot| &shard.certified[slot].payment).map(|paid| (paid.payee, paid.amount));
+            // It has sent its own payments and all that it has consumed for others, each towards
+            // its payee.
+            let own = shard
+                .joined
+                .iter()
+                .map(|slot| &shard.certified[slot].payment)
+                .map(|paid| (paid.payee, paid.amount));
             let consumed = self.shards.iter().flat_map(|peer| {
                 let cursor = ledger.cursor(peer.address).count;
-                self.outbox(peer, shard.address).into_iter().filter(move |parcel| parcel.after().count <= cursor)
+                self.outbox(peer, shard.address)
+                    .into_iter()
+                    .filter(move |parcel| parcel.after().count <= cursor)
             });
-            let consumed =
-                consumed.flat_map(|parcel| parcel.credits().to_vec()).map(|credit| (credit.payee, credit.amount));
-            for (payee, amount) in own.chain(consumed).filter(|(payee, _)| !shard.address.contains(payee)) {
-                levels.send(&shard.address, &payee.shard(self.level), u128::from(amount.0)).unwrap();
+            let consumed = consumed
+                .flat_map(|parcel| parcel.credits().to_vec())
+                .map(|credit| (credit.payee, credit.amount));
+            for (payee, amount) in
+                own.chain(consumed).filter(|(payee, _)| !shard.address.contains(payee))
+            {
+                levels
+                    .send(&shard.address, &payee.shard(self.level), u128::from(amount.0))
+                    .unwrap();
             }
             for peer in self.shards.iter().filter(|peer| peer.address != shard.address) {
-                let (sent, received) = (ledger.outbox(peer.address), peer.replicas[0].cursor(shard.address));
+                let (sent, received) =
+                    (ledger.outbox(peer.address), peer.replicas[0].cursor(shard.address));
                 assert!(received.count <= sent.count && received.sum <= sent.sum, "4");
                 total += sent.sum - received.sum;
-                levels.receive(&shard.address, &peer.address, ledger.cursor(peer.address).sum, 0).unwrap();
+                levels
+                    .receive(&shard.address, &peer.address, ledger.cursor(peer.address).sum, 0)
+                    .unwrap();
             }
-            for (got, want) in ledger.levels().levels.iter().flatten().zip(levels.levels.iter().flatten()) {
+            for (got, want) in
+                ledger.levels().levels.iter().flatten().zip(levels.levels.iter().flatten())
+            {
                 assert_eq!((got.sent, got.received), (want.sent, want.received));
                 assert!((got.epoch > 0) >= (got.received > 0));
             }
@@ -311,7 +356,8 @@ impl Network {
 
 fn genesis_of(level: u8, accounts: &[(Address, Amount)]) -> Genesis {
     let mut genesis = genesis(0, accounts.to_vec());
-    // Ledgers do not read the committees; proving possession of 27 pairs of keys would take longer than the test.
+    // Ledgers do not read the committees; proving possession of 27 pairs of keys would take longer
+    // than the test.
     genesis.level = level;
     genesis
 }
@@ -341,7 +387,9 @@ proptest! {
 fn three_shards_in_a_long_run_do_all_there_is() {
     let stats = run(1, 20_261_120, 1_200);
     let Stats { joined, credited, replayed, refused, new_accounts, .. } = stats;
-    for (what, count) in [("joined", joined), ("credited", credited), ("replayed", replayed), ("refused", refused)] {
+    for (what, count) in
+        [("joined", joined), ("credited", credited), ("replayed", replayed), ("refused", refused)]
+    {
         assert!(count > 20, "{what}: {count}");
     }
     assert!(new_accounts > 0);
@@ -367,7 +415,11 @@ fn relays_pass_on_every_credit_once_and_in_order() {
     (0..600).for_each(|_| network.step());
     let crossing = |network: &Network| {
         let leaves = |shard: &Shard| {
-            shard.joined.iter().filter(|slot| !shard.address.contains(&shard.certified[slot].payment.payee)).count()
+            shard
+                .joined
+                .iter()
+                .filter(|slot| !shard.address.contains(&shard.certified[slot].payment.payee))
+                .count()
         };
         network.shards.iter().map(leaves).sum::<usize>()
     };
@@ -375,7 +427,12 @@ fn relays_pass_on_every_credit_once_and_in_order() {
         if network.stats.credited == crossing(&network) {
             break;
         }
-        assert!(cuts < 3_000, "{} of {} credits have arrived", network.stats.credited, crossing(&network));
+        assert!(
+            cuts < 3_000,
+            "{} of {} credits have arrived",
+            network.stats.credited,
+            crossing(&network)
+        );
         network.cut();
     }
     assert!(network.stats.relayed > 10, "{}", network.stats.relayed);

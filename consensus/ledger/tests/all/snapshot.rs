@@ -14,8 +14,8 @@ use smt_types::credit::{Parcel, Stretch};
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate};
 use smt_types::header::CertifiedHeader;
 use smt_types::{
-    Address, Amount, Bounded, Canonical, Committee, CutValue, Digest, Epoch, RealChecker, ReplicaIndex, ShardAddress,
-    Signature, Signer, SnapshotHeader, Succession, View,
+    Address, Amount, Bounded, Canonical, Committee, CutValue, Digest, Epoch, RealChecker,
+    ReplicaIndex, ShardAddress, Signature, Signer, SnapshotHeader, Succession, View,
 };
 
 const HERE: ShardAddress = ShardAddress::new(1, 0).unwrap();
@@ -31,7 +31,8 @@ struct World {
 }
 
 fn certify(header: SnapshotHeader, changes: smt_types::header::LinkChanges) -> CertifiedHeader {
-    let signatures = [0, 2].map(|index| header.sign(ReplicaIndex(index), &keys(HERE.index(), index)));
+    let signatures =
+        [0, 2].map(|index| header.sign(ReplicaIndex(index), &keys(HERE.index(), index)));
     CertifiedHeader { header, changes, signatures: Bounded::new(signatures.to_vec()).unwrap() }
 }
 
@@ -93,7 +94,8 @@ impl World {
         for epoch in 1..=2 {
             let payment = owners[0][0].pay(epoch - 1, owners[2][0].address, epoch);
             last = CutValue { base: last.digest(), ..value(HERE, epoch, &[], &[]) };
-            let (_, snapshot) = ledger.decide(&last, &[Known::from(&payment)], &[], &mut Vec::new()).unwrap();
+            let (_, snapshot) =
+                ledger.decide(&last, &[Known::from(&payment)], &[], &mut Vec::new()).unwrap();
             changes = snapshot.changes;
             header = SnapshotHeader {
                 epoch: Epoch(epoch),
@@ -131,7 +133,12 @@ const OBJECT: Address = Address([9; 32]);
 fn rows(count: usize, value_bytes: usize, is_wanted: impl Fn(&[u8]) -> bool) -> Vec<Write> {
     let keys = (1u32 << 31..).map(u32::to_be_bytes).filter(|key| is_wanted(key)).take(count);
     let value = |key: [u8; 4]| Some(vec![key[3]; value_bytes]);
-    keys.map(|key| Write { column: Column::Object, key: [&OBJECT.0[..], &key].concat(), value: value(key) }).collect()
+    keys.map(|key| Write {
+        column: Column::Object,
+        key: [&OBJECT.0[..], &key].concat(),
+        value: value(key),
+    })
+    .collect()
 }
 
 /// All chunks, one after the other.
@@ -151,11 +158,17 @@ fn a_state_comes_over_in_any_order_while_the_shard_goes_on() {
         let mut world = World::with_rows(count, rows(count / 2, 10, |_| true));
         let head = world.head();
         world.verify(&head).unwrap();
-        assert_eq!(Head::from_bytes(&head.to_bytes(), smt_ledger::snapshot::MAX_HEAD_BYTES).unwrap(), head);
+        assert_eq!(
+            Head::from_bytes(&head.to_bytes(), smt_ledger::snapshot::MAX_HEAD_BYTES).unwrap(),
+            head
+        );
         let (want, root) = (world.ledger.writes(), world.ledger.state_root());
         // Later cuts change accounts that are still to be read.
         let payment = world.owners[0][0].pay(2, world.owners[0][1].address, 500);
-        world.ledger.decide(&value(HERE, 3, &[], &[]), &[Known::from(&payment)], &[], &mut Vec::new()).unwrap();
+        world
+            .ledger
+            .decide(&value(HERE, 3, &[], &[]), &[Known::from(&payment)], &[], &mut Vec::new())
+            .unwrap();
         assert_ne!(world.ledger.state_root(), root);
 
         let mut chunks = chunks(&world.ledger, &head);
@@ -175,7 +188,8 @@ fn a_state_comes_over_in_any_order_while_the_shard_goes_on() {
         assert_eq!((ledger.writes(), ledger.epoch()), (want, Epoch(2)));
         world.ledger.release();
         assert!(
-            world.ledger.held().is_none() && world.ledger.held_chunk(Tree::Accounts, &KeyPath::new(&[0; 32])).is_none()
+            world.ledger.held().is_none()
+                && world.ledger.held_chunk(Tree::Accounts, &KeyPath::new(&[0; 32])).is_none()
         );
     }
 }
@@ -184,7 +198,8 @@ fn a_state_comes_over_in_any_order_while_the_shard_goes_on() {
 fn a_store_has_the_old_state_until_the_last_write_set_of_the_new_one() {
     let mut store = Store::default();
     store.write(World::with_rows(3_000, rows(7, 1, |_| true)).ledger.writes());
-    // Each state is smaller than the one before, and lands where a crash has left a part of another.
+    // Each state is smaller than the one before, and lands where a crash has left a part of
+    // another.
     for (accounts, count) in [(1_100, 5), (0, 2)] {
         let mut old = ShardLedger::open(HERE, &store).unwrap();
         let (payer, mut writes) = (&owners(1, 2)[0][0], Vec::new());
@@ -205,8 +220,13 @@ fn a_store_has_the_old_state_until_the_last_write_set_of_the_new_one() {
         store.write(new.replacing());
         assert_eq!(root(&store), new.state_root());
         store.write(ShardLedger::spare_rows(HERE, &store).unwrap().collect());
-        let is_row = |(column, _): &&(Column, Vec<u8>)| [Column::Object, Column::SecondObject].contains(column);
-        assert_eq!((root(&store), store.0.keys().filter(is_row).count()), (new.state_root(), count));
+        let is_row = |(column, _): &&(Column, Vec<u8>)| {
+            [Column::Object, Column::SecondObject].contains(column)
+        };
+        assert_eq!(
+            (root(&store), store.0.keys().filter(is_row).count()),
+            (new.state_root(), count)
+        );
     }
 }
 
@@ -239,8 +259,12 @@ fn a_head_with_anything_altered_is_refused() {
         altered(&|head| head.history = smt_trie::History::new()),
         SnapshotError::Part { part: "history", .. }
     ));
-    assert!(matches!(altered(&|head| head.opening.certified.header.supply.0 += 1), SnapshotError::Header(_)));
-    let other = decide(&world.committee, CutValue { base: Digest([1; 32]), ..value(HERE, 3, &[], &[]) });
+    assert!(matches!(
+        altered(&|head| head.opening.certified.header.supply.0 += 1),
+        SnapshotError::Header(_)
+    ));
+    let other =
+        decide(&world.committee, CutValue { base: Digest([1; 32]), ..value(HERE, 3, &[], &[]) });
     assert!(matches!(altered(&|head| head.decision = other.clone()), SnapshotError::Decision));
     // Each byte counts: another value, another vote, another signature.
     let bytes = head.decision.to_bytes();
@@ -248,7 +272,10 @@ fn a_head_with_anything_altered_is_refused() {
         let mut bytes = bytes.clone();
         bytes[at] ^= 1;
         let Ok(decision) = Decision::from_bytes(&bytes, 1 << 20) else { continue };
-        assert!(matches!(altered(&|head| head.decision = decision.clone()), SnapshotError::Decision), "byte {at}");
+        assert!(
+            matches!(altered(&|head| head.decision = decision.clone()), SnapshotError::Decision),
+            "byte {at}"
+        );
     }
     // Of a genuine header, opened for another shard's sake.
     let Opening { certified, parts, links } = head.opening.clone();
@@ -269,24 +296,37 @@ fn of_a_closed_committee_only_the_closing_state_is_taken() {
     let closed = |epoch: u64| {
         let (mut succession, new) = (world.succession(), keys(HERE.index(), 7));
         let (old, new) = (keys(HERE.index(), 1).key(), new.prove());
-        let next =
-            succession.after(&smt_types::SeatChange { seat: ReplicaIndex(1), old, new }, Epoch(epoch + 1)).unwrap();
-        let closing =
-            signed(SnapshotHeader { epoch: Epoch(epoch), next: next.element(), ..world.certified.header.clone() });
+        let next = succession
+            .after(&smt_types::SeatChange { seat: ReplicaIndex(1), old, new }, Epoch(epoch + 1))
+            .unwrap();
+        let closing = signed(SnapshotHeader {
+            epoch: Epoch(epoch),
+            next: next.element(),
+            ..world.certified.header.clone()
+        });
         let CertifiedHeader { header, signatures, .. } = closing.opening.certified.clone();
         let members = Bounded::truncated(next.members().to_vec());
-        succession.push(&smt_types::HandOver { header, signatures, members }, &RealChecker).unwrap();
+        succession
+            .push(&smt_types::HandOver { header, signatures, members }, &RealChecker)
+            .unwrap();
         (succession, closing)
     };
     let (succession, closing) = closed(2);
     closing.verify(&succession, &RealChecker).unwrap();
     assert!(matches!(head.verify(&succession, &RealChecker), Err(SnapshotError::Closed(Epoch(2)))));
-    assert!(matches!(head.verify(&closed(3).0, &RealChecker), Err(SnapshotError::Closed(Epoch(3)))));
+    assert!(matches!(
+        head.verify(&closed(3).0, &RealChecker),
+        Err(SnapshotError::Closed(Epoch(3)))
+    ));
     assert!(head.verify(&closed(1).0, &RealChecker).is_err(), "the old committee has signed on");
 
     let (succession, _) = closed(1);
     let element = succession.newest().element();
-    let later = signed(SnapshotHeader { committee: element, next: element, ..world.certified.header.clone() });
+    let later = signed(SnapshotHeader {
+        committee: element,
+        next: element,
+        ..world.certified.header.clone()
+    });
     later.opening.verify(&succession, &RealChecker).unwrap();
     assert!(
         matches!(later.verify(&succession, &RealChecker), Err(SnapshotError::Decision)),
@@ -294,7 +334,8 @@ fn of_a_closed_committee_only_the_closing_state_is_taken() {
     );
     assert!(matches!(world.verify(&later), Err(SnapshotError::Unknown(Epoch(2)))));
 
-    let newer = signed(SnapshotHeader { rules: smt_types::Rules(999), ..world.certified.header.clone() });
+    let newer =
+        signed(SnapshotHeader { rules: smt_types::Rules(999), ..world.certified.header.clone() });
     assert!(world.verify(&newer).unwrap_err().to_string().contains("follows rules 999"));
 }
 
@@ -320,7 +361,10 @@ fn false_chunks_leave_nothing_behind_and_gaps_are_seen() {
         }
         let altered = StateChunk { rows: Bounded::truncated(rows), ..chunks[0].clone() };
         assert!(matches!(coverage.take(&altered, None), Err(SnapshotError::Rows)));
-        assert!(matches!(coverage.take(chunks[1], Some((tree, start))), Err(SnapshotError::Position)));
+        assert!(matches!(
+            coverage.take(chunks[1], Some((tree, start))),
+            Err(SnapshotError::Position)
+        ));
         assert_eq!((coverage.count(tree), coverage.missing(tree, &start)), (0, Some(start)));
         for chunk in chunks.iter().skip(usize::from(tree == Tree::Objects)) {
             assembly.take(chunk).unwrap();
@@ -328,7 +372,10 @@ fn false_chunks_leave_nothing_behind_and_gaps_are_seen() {
     }
     assert_eq!(assembly.coverage().first_missing(), Some((Tree::Objects, KeyPath::new(&[0; 32]))));
     assert!((50..100).contains(&assembly.coverage().percent()));
-    assert!(matches!(assembly.finish(smt_types::Limits::DEVELOPMENT, None), Err(SnapshotError::Incomplete)));
+    assert!(matches!(
+        assembly.finish(smt_types::Limits::DEVELOPMENT, None),
+        Err(SnapshotError::Incomplete)
+    ));
 }
 
 #[test]
@@ -337,18 +384,29 @@ fn credits_on_their_way_come_along_and_false_ones_do_not() {
     let head = world.head();
     let mut store = Store::default();
     let mut ledger =
-        ShardLedger::genesis(&genesis(1, vec![(world.owners[0][0].address, Amount(1000))]), HERE).unwrap().0;
+        ShardLedger::genesis(&genesis(1, vec![(world.owners[0][0].address, Amount(1000))]), HERE)
+            .unwrap()
+            .0;
     for epoch in 1..=2 {
         let payment = world.owners[0][0].pay(epoch - 1, world.owners[2][0].address, epoch);
         let mut writes = Vec::new();
-        ledger.decide(&value(HERE, epoch, &[], &[]), &[Known::from(&payment)], &[], &mut writes).unwrap();
+        ledger
+            .decide(&value(HERE, epoch, &[], &[]), &[Known::from(&payment)], &[], &mut writes)
+            .unwrap();
         store.write(writes);
     }
     let parcels =
-        smt_consensus::stored::stretch(&store, smt_consensus::Column::Outbox, THERE, 0, 2).unwrap().0.to_vec();
+        smt_consensus::stored::stretch(&store, smt_consensus::Column::Outbox, THERE, 0, 2)
+            .unwrap()
+            .0
+            .to_vec();
     assert_eq!(parcels.len(), 2);
     let stretch = |parcels: &[Parcel]| Stretch(Bounded::truncated(parcels.to_vec()));
-    let outbox = |destination, consumed| Outbox { destination, consumed, shown_by: Some(world.certified.clone()) };
+    let outbox = |destination, consumed| Outbox {
+        destination,
+        consumed,
+        shown_by: Some(world.certified.clone()),
+    };
     let verify = |outbox: Outbox| outbox.verify(&head, &world.succession(), &RealChecker);
     for consumed in [0, 1] {
         let mut backlog = verify(outbox(THERE, consumed)).unwrap();

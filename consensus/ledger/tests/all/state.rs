@@ -5,7 +5,8 @@ use crate::store::Store;
 
 use smt_consensus::ports::{Column, Write};
 use smt_ledger::{
-    Account, AccountProof, AccountProofError, GenesisState, LedgerError, MAX_ACCOUNT_PROOF_BYTES, ShardLedger,
+    Account, AccountProof, AccountProofError, GenesisState, LedgerError, MAX_ACCOUNT_PROOF_BYTES,
+    ShardLedger,
 };
 use smt_types::codec::{Bounded, Canonical};
 use smt_types::crypto::Field;
@@ -14,7 +15,8 @@ use smt_types::{Address, Amount, Epoch, Genesis, Seq, ShardAddress, SnapshotHead
 
 fn network() -> (Genesis, Vec<Address>) {
     let addresses: Vec<_> = owners(1, 3).into_iter().flatten().map(|owner| owner.address).collect();
-    let accounts = addresses.iter().zip(1..).map(|(address, n)| (*address, Amount(n * 100))).collect();
+    let accounts =
+        addresses.iter().zip(1..).map(|(address, n)| (*address, Amount(n * 100))).collect();
     (genesis(1, accounts), addresses)
 }
 
@@ -111,7 +113,8 @@ fn account_proof_shows_the_account_and_nothing_else_passes() {
             assert!(!accepted, "byte {at} may be {}", altered[at]);
         }
     }
-    // For another account of the shard it proves nothing; for one elsewhere the shard is the wrong one to ask.
+    // For another account of the shard it proves nothing; for one elsewhere the shard is the wrong
+    // one to ask.
     assert!(matches!(proof.verify(header, &addresses[1]), Err(AccountProofError::Trie(_))));
     let foreign = addresses.iter().find(|address| !shard.contains(address)).unwrap();
     let of_foreign = ledger.account_proof(foreign).unwrap();
@@ -132,9 +135,11 @@ fn absence_is_shown_in_full_and_in_empty_shards() {
     let balances: Vec<_> = by_shard[0][..2].iter().map(|owner| (owner.address, 5)).collect();
     for ledger in [ledger(shard, &balances), ledger(shard, &[])] {
         let (genesis, _) = network();
-        let mut header = GenesisState::build(&genesis, &genesis.check().unwrap()).unwrap().headers.remove(0);
+        let mut header =
+            GenesisState::build(&genesis, &genesis.check().unwrap()).unwrap().headers.remove(0);
         (header.state, header.supply) = (ledger.state_root(), ledger.supply());
-        let shown = ledger.account_proof(&never_paid).unwrap().verify(&header, &never_paid).unwrap();
+        let shown =
+            ledger.account_proof(&never_paid).unwrap().verify(&header, &never_paid).unwrap();
         assert_eq!(shown.account(), None);
     }
 }
@@ -156,19 +161,31 @@ fn damaged_stores_are_refused() {
         store.write(vec![Write { column, key, value: Some(value) }]);
         ShardLedger::open(shard, &store).unwrap_err()
     };
-    let (account, elsewhere) = (Account { balance: Amount(1), next_seq: Seq(0) }, own[1][0].address);
+    let (account, elsewhere) =
+        (Account { balance: Amount(1), next_seq: Seq(0) }, own[1][0].address);
     let row = |address: Address| (1u64, Address::default(), vec![(address, account)]).to_bytes();
     let (first, second, own) = (vec![0; 8], 1u64.to_be_bytes().to_vec(), row(own[0][0].address));
-    for (key, value) in [(vec![0; 7], own.clone()), (second, own.clone()), (first.clone(), [own, vec![0]].concat())] {
+    for (key, value) in
+        [(vec![0; 7], own.clone()), (second, own.clone()), (first.clone(), [own, vec![0]].concat())]
+    {
         let error = damaged(Column::Account, key, value);
         assert!(matches!(error, LedgerError::Record { kind: "accounts", .. }), "{error}");
     }
-    assert!(matches!(damaged(Column::Account, first.clone(), row(elsewhere)), LedgerError::Accounts { .. }));
+    assert!(matches!(
+        damaged(Column::Account, first.clone(), row(elsewhere)),
+        LedgerError::Accounts { .. }
+    ));
     let mut without_row = store.clone();
     without_row.write(vec![Write { column: Column::Account, key: first, value: None }]);
-    assert!(matches!(ShardLedger::open(shard, &without_row), Err(LedgerError::Record { kind: "accounts", .. })));
+    assert!(matches!(
+        ShardLedger::open(shard, &without_row),
+        Err(LedgerError::Record { kind: "accounts", .. })
+    ));
     for key in [vec![1, 0, 0, 0], vec![1, 0, 0, 0, 9], vec![1, 0, 0, 0, 0], vec![2, 0, 0, 0, 1]] {
-        assert!(matches!(damaged(Column::Link, key, vec![0; 112]), LedgerError::Record { kind: "link", .. }));
+        assert!(matches!(
+            damaged(Column::Link, key, vec![0; 112]),
+            LedgerError::Record { kind: "link", .. }
+        ));
     }
     assert!(matches!(
         damaged(Column::LedgerMeta, b"cut".to_vec(), vec![0; 9]),

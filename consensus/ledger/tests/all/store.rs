@@ -22,9 +22,18 @@ impl Reader for Store {
         self.0.get(&(column, key.to_vec())).cloned()
     }
 
-    fn range(&self, column: Column, prefix: &[u8], from: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
+    fn range(
+        &self,
+        column: Column,
+        prefix: &[u8],
+        from: &[u8],
+        limit: usize,
+    ) -> Vec<(Vec<u8>, Vec<u8>)> {
         let start = (column, from.max(prefix).to_vec());
-        let entries = self.0.range(start..).take_while(|((c, key), _)| *c == column && key.starts_with(prefix));
+        let entries = self
+            .0
+            .range(start..)
+            .take_while(|((c, key), _)| *c == column && key.starts_with(prefix));
         entries.take(limit).map(|((_, key), value)| (key.clone(), value.clone())).collect()
     }
 }

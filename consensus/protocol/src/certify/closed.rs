@@ -1,5 +1,5 @@
-//! Batches of a committee that has closed (protocol.md 10.2). Their votes, locks and certificates are void. What is left of them is payments that no
-//! cut holds, and receipts for the others.
+//! Batches of a committee that has closed (protocol.md 10.2). Their votes, locks and certificates
+//! are void. What is left of them is payments that no cut holds, and receipts for the others.
 
 use super::settle::keep_applied;
 use super::{Certify, ClosedBatch};
@@ -15,27 +15,40 @@ use smt_types::vote::Applied;
 use smt_types::{Bitmap, Digest, Epoch};
 
 fn lacks_receipts(cx: &Cx<'_>, passed: &Bitmap, records: &[Applied]) -> bool {
-    let signed_by = |least| Bitmap::at_least(passed.count(), least, records.iter().map(|record| &record.bits));
+    let signed_by =
+        |least| Bitmap::at_least(passed.count(), least, records.iter().map(|record| &record.bits));
     !signed_by(1).both(passed).is_subset(&signed_by(cx.id.committee.quorum()))
 }
 
 impl Certify {
-    /// Starts anew for the next committee, whose first epoch is `open_epoch`. The queue and the index stay.
+    /// Starts anew for the next committee, whose first epoch is `open_epoch`. The queue and the
+    /// index stay.
     pub(crate) fn begin_committee(&mut self, cx: &mut Cx<'_>, open_epoch: Epoch) {
         let Certify { pool, index, flush_at, .. } = std::mem::take(self);
         *self = Certify { pool, index, flush_at, open_epoch, ..Certify::default() };
         self.restore(cx);
     }
 
-    /// Queues the payments of a closed committee's batch that no cut holds: at its gateway at once, elsewhere if that gateway seems gone.
-    /// Only a replica that `has_voted` on the batch is certain to have verified their signatures, so no other one takes them over.
-    pub(super) fn restore_closed(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch, has_voted: bool) {
+    /// Queues the payments of a closed committee's batch that no cut holds: at its gateway at once,
+    /// elsewhere if that gateway seems gone. Only a replica that `has_voted` on the batch is
+    /// certain to have verified their signatures, so no other one takes them over.
+    pub(super) fn restore_closed(
+        &mut self,
+        cx: &mut Cx<'_>,
+        digest: Digest,
+        batch: Batch,
+        has_voted: bool,
+    ) {
         let Batch { header, payments, .. } = batch;
         if header.gateway == cx.me().replica {
             // No cut may be stamped above it, and a seat gives no stamp twice.
             cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(header.lamport, header.dense));
         }
-        let wait = if header.gateway == cx.me().replica { 0 } else { cx.id.jitter(&digest, cx.wait_us(Wait::Lock)) };
+        let wait = if header.gateway == cx.me().replica {
+            0
+        } else {
+            cx.id.jitter(&digest, cx.wait_us(Wait::Lock))
+        };
         let mut passed = Bitmap::zeros(header.count);
         for (index, payment) in (0..header.count).zip(payments.into_inner()) {
             let (slot, id) = (payment.payment.slot(), payment.payment.id());
@@ -51,15 +64,20 @@ impl Certify {
             }
         }
         let lacks_receipts = lacks_receipts(cx, &passed, &stored::applied(cx.reader, &digest));
-        self.closed
-            .insert(digest, ClosedBatch { gateway: header.gateway, number: header.number, passed, lacks_receipts });
+        self.closed.insert(
+            digest,
+            ClosedBatch { gateway: header.gateway, number: header.number, passed, lacks_receipts },
+        );
     }
 
-    /// An applied record that names another committee than this replica's. It is kept for receipts if its batch is of that committee.
+    /// An applied record that names another committee than this replica's. It is kept for receipts
+    /// if its batch is of that committee.
     pub(crate) fn on_closed_applied(&mut self, cx: &mut Cx<'_>, applied: Applied) {
         cx.ignore(Ignored::OtherCommittee);
-        let fits =
-            |batch: &Batch| (batch.header.committee, batch.header.count) == (applied.committee, applied.bits.count());
+        let fits = |batch: &Batch| {
+            (batch.header.committee, batch.header.count)
+                == (applied.committee, applied.bits.count())
+        };
         if !stored::batch(cx.reader, &applied.header).is_some_and(|(batch, _)| fits(&batch))
             || !keep_applied(cx, &applied)
         {
@@ -73,9 +91,13 @@ impl Certify {
         }
     }
 
-    /// Batches for whose applied records this replica asks. Nobody repeats them by himself any more.
+    /// Batches for whose applied records this replica asks. Nobody repeats them by himself any
+    /// more.
     pub(crate) fn missing_receipts(&self) -> impl Iterator<Item = Missing> {
-        self.closed.iter().filter(|(_, closed)| closed.lacks_receipts).map(|(digest, _)| (Ask::Batch(*digest), None))
+        self.closed
+            .iter()
+            .filter(|(_, closed)| closed.lacks_receipts)
+            .map(|(digest, _)| (Ask::Batch(*digest), None))
     }
 
     /// Sends all applied records of a batch, if it is of a closed committee.

@@ -1,5 +1,5 @@
-//! Contested slots: a payer signed two payments at one seq (protocol.md 5.2). Here replicas learn of them, tell each other, and freeze them. The
-//! cut decides them (`epoch::unlock`).
+//! Contested slots: a payer signed two payments at one seq (protocol.md 5.2). Here replicas learn
+//! of them, tell each other, and freeze them. The cut decides them (`epoch::unlock`).
 
 use super::Certify;
 use crate::context::Cx;
@@ -22,18 +22,22 @@ fn ahead(cx: &Cx<'_>, slot: &Slot) -> u64 {
     slot.seq.0.saturating_sub(cx.ledger.cut_seq(&slot.payer).0)
 }
 
-/// Whether a cut can decide the slot, now or later. A payer without an account has locked nothing anywhere, and a void slot would give it one.
+/// Whether a cut can decide the slot, now or later. A payer without an account has locked nothing
+/// anywhere, and a void slot would give it one.
 fn is_open(cx: &Cx<'_>, slot: &Slot) -> bool {
     slot.seq >= cx.ledger.cut_seq(&slot.payer) && cx.ledger.account(&slot.payer).is_some()
 }
 
-/// Whether the next cut can decide the slot. Reports list no others, because the slots before them may never be filled.
+/// Whether the next cut can decide the slot. Reports list no others, because the slots before them
+/// may never be filled.
 fn is_due(cx: &Cx<'_>, slot: &Slot) -> bool {
-    is_open(cx, slot) && cx.ledger.account(&slot.payer).is_some_and(|live| slot.seq <= live.next_seq)
+    is_open(cx, slot)
+        && cx.ledger.account(&slot.payer).is_some_and(|live| slot.seq <= live.next_seq)
 }
 
 impl Certify {
-    /// From a report that lists a slot until its cut is executed, this replica neither votes nor applies there.
+    /// From a report that lists a slot until its cut is executed, this replica neither votes nor
+    /// applies there.
     pub(crate) fn is_frozen(&self, slot: &Slot) -> bool {
         !self.frozen.is_empty() && self.frozen.contains(slot) && !planted(Bug::IgnoreFreeze)
     }
@@ -41,8 +45,10 @@ impl Certify {
     /// The different payments known for a slot.
     pub(crate) fn known_at(&self, slot: &Slot) -> BTreeSet<PaymentId> {
         let entry = self.slots.get(slot);
-        let batched = entry.into_iter().flat_map(|e| e.positions.iter().map(|(id, _, _)| *id).chain(e.lock));
-        let rivals = self.rivals.get(slot).into_iter().flatten().map(|payment| payment.payment.id());
+        let batched =
+            entry.into_iter().flat_map(|e| e.positions.iter().map(|(id, _, _)| *id).chain(e.lock));
+        let rivals =
+            self.rivals.get(slot).into_iter().flatten().map(|payment| payment.payment.id());
         batched.chain(rivals).collect()
     }
 
@@ -55,18 +61,28 @@ impl Certify {
     ) -> Option<SignedPayment> {
         let positions = self.slots.get(slot).into_iter().flat_map(|entry| &entry.positions);
         let batched = positions.filter(|(id, _, _)| fits(id)).find_map(|(_, digest, index)| {
-            self.batches.get(digest).and_then(|state| state.item(*index)).map(|(payment, _, _)| payment.clone())
+            self.batches
+                .get(digest)
+                .and_then(|state| state.item(*index))
+                .map(|(payment, _, _)| payment.clone())
         });
-        let rivals =
-            || self.rivals.get(slot).into_iter().flatten().find(|payment| fits(&payment.payment.id())).cloned();
-        batched
-            .or_else(rivals)
-            .or_else(|| self.locks.sleeping(reader, slot).filter(|payment| fits(&payment.payment.id())))
+        let rivals = || {
+            self.rivals
+                .get(slot)
+                .into_iter()
+                .flatten()
+                .find(|payment| fits(&payment.payment.id()))
+                .cloned()
+        };
+        batched.or_else(rivals).or_else(|| {
+            self.locks.sleeping(reader, slot).filter(|payment| fits(&payment.payment.id()))
+        })
     }
 
     fn contested_pair(&self, reader: &dyn Reader, slot: &Slot) -> Option<[SignedPayment; 2]> {
         let known = self.known_at(slot);
-        let mut found = known.iter().filter_map(|id| self.payment_at(reader, slot, |other| other == id));
+        let mut found =
+            known.iter().filter_map(|id| self.payment_at(reader, slot, |other| other == id));
         Some([found.next()?, found.next()?])
     }
 
@@ -83,14 +99,15 @@ impl Certify {
         }
     }
 
-    /// Whether there is room for one more slot that peers name. If not, the furthest ahead makes room for a nearer one, so that one payer
-    /// cannot keep out the others.
+    /// Whether there is room for one more slot that peers name. If not, the furthest ahead makes
+    /// room for a nearer one, so that one payer cannot keep out the others.
     fn make_room(&mut self, cx: &Cx<'_>, slot: &Slot) -> bool {
         if self.rivals.len() < MAX_CONTESTED || self.slots.contains_key(slot) {
             return true;
         }
         let furthest = self.rivals.keys().map(|other| (ahead(cx, other), *other)).max();
-        let Some((_, furthest)) = furthest.filter(|(distance, _)| *distance > ahead(cx, slot)) else {
+        let Some((_, furthest)) = furthest.filter(|(distance, _)| *distance > ahead(cx, slot))
+        else {
             return false;
         };
         self.rivals.remove(&furthest);
@@ -104,7 +121,8 @@ impl Certify {
     pub(crate) fn on_contested(&mut self, cx: &mut Cx<'_>, pair: [SignedPayment; 2]) {
         let [first, _] = &pair;
         let slot = first.payment.slot();
-        // Peers must not fill memory with slots of their own making: only near ones, of accounts that exist, and a bounded number.
+        // Peers must not fill memory with slots of their own making: only near ones, of accounts
+        // that exist, and a bounded number.
         if ahead(cx, &slot) > cx.id.params.hold_per_payer || !is_open(cx, &slot) {
             cx.ignore(Ignored::FarSlot);
             return;
@@ -121,7 +139,9 @@ impl Certify {
     /// A payment seen outside a batch, at a slot where another is known or will be in a moment.
     pub(crate) fn learn_rival(&mut self, cx: &mut Cx<'_>, payment: SignedPayment) {
         let (slot, id) = (payment.payment.slot(), payment.payment.id());
-        if slot.seq < cx.ledger.cut_seq(&slot.payer) || slot.payer.shard(cx.id.network.level) != cx.me().shard {
+        if slot.seq < cx.ledger.cut_seq(&slot.payer)
+            || slot.payer.shard(cx.id.network.level) != cx.me().shard
+        {
             return;
         }
         let known = self.known_at(&slot);
@@ -133,37 +153,51 @@ impl Certify {
         }
     }
 
-    /// Drops the contested slots that no cut will decide soon. If a payer gets as far as one, the locks there bring the conflict up again.
+    /// Drops the contested slots that no cut will decide soon. If a payer gets as far as one, the
+    /// locks there bring the conflict up again.
     pub(super) fn forget_contests(&mut self, cx: &Cx<'_>) {
         let mut contested = std::mem::take(&mut self.contested);
-        let matters = |slot: &Slot| is_due(cx, slot) || (is_open(cx, slot) && self.slots.contains_key(slot));
+        let matters =
+            |slot: &Slot| is_due(cx, slot) || (is_open(cx, slot) && self.slots.contains_key(slot));
         contested.retain(|slot| matters(slot) && self.known_at(slot).len() > 1);
         self.rivals.retain(|slot, _| contested.contains(slot));
         self.contested = contested;
     }
 
-    /// The contested slots that a report lists, ascending. If there are more than `room`, the nearest ones are listed.
+    /// The contested slots that a report lists, ascending. If there are more than `room`, the
+    /// nearest ones are listed.
     pub(crate) fn contested_slots(&self, cx: &Cx<'_>, room: usize) -> Vec<Slot> {
-        let mut slots: Vec<Slot> = self.contested.iter().copied().filter(|slot| is_due(cx, slot)).collect();
+        let mut slots: Vec<Slot> =
+            self.contested.iter().copied().filter(|slot| is_due(cx, slot)).collect();
         slots.sort_by_cached_key(|slot| ahead(cx, slot));
         slots.truncate(room.min(MAX_CONTESTED));
         slots.sort_unstable();
         slots
     }
 
-    /// Sends a peer both payments of slots that its report does not list: a slot is freed when all reports list it.
+    /// Sends a peer both payments of slots that its report does not list: a slot is freed when all
+    /// reports list it.
     pub(crate) fn send_unlisted(&self, cx: &mut Cx<'_>, report: &Report) {
         let is_listed = |slot: &Slot| report.lists(slot);
         let unlisted = self.contested.iter().filter(|slot| is_due(cx, slot) && !is_listed(slot));
-        let pairs: Vec<_> =
-            unlisted.take(SENT_AGAIN_MAX).filter_map(|slot| self.contested_pair(cx.reader, slot)).collect();
+        let pairs: Vec<_> = unlisted
+            .take(SENT_AGAIN_MAX)
+            .filter_map(|slot| self.contested_pair(cx.reader, slot))
+            .collect();
         for pair in pairs {
             cx.send(cx.id.peer(report.replica), Message::Contested(Box::new(pair)));
         }
     }
 
-    /// Two certificates at one slot, which takes more faulty replicas than the committee bears: evidence against whoever voted for both.
-    pub(crate) fn two_certificates(&mut self, cx: &mut Cx<'_>, slot: Slot, first: PaymentId, second: PaymentId) {
+    /// Two certificates at one slot, which takes more faulty replicas than the committee bears:
+    /// evidence against whoever voted for both.
+    pub(crate) fn two_certificates(
+        &mut self,
+        cx: &mut Cx<'_>,
+        slot: Slot,
+        first: PaymentId,
+        second: PaymentId,
+    ) {
         let (one, two) = (self.acceptances(&slot, first), self.acceptances(&slot, second));
         let mut named = BTreeSet::new();
         for (replica, a) in one {
@@ -180,7 +214,9 @@ impl Certify {
         let Some((digest, index)) = self.certified_position(slot, &id) else { return Vec::new() };
         let Some(state) = self.batches.get(&digest) else { return Vec::new() };
         let leaves: Vec<Digest> = state.batch.payments.iter().map(SignedPayment::leaf).collect();
-        let (Some(path), Some((payment, _, _))) = (BatchPath::of(&leaves, index), state.item(index)) else {
+        let (Some(path), Some((payment, _, _))) =
+            (BatchPath::of(&leaves, index), state.item(index))
+        else {
             return Vec::new();
         };
         let proofs = state.proofs.iter().flat_map(|proof| proof.votes.iter());

@@ -12,11 +12,13 @@ use smt_types::vote::{Vote, VotePart};
 use smt_types::{BatchNumber, Bitmap, Canonical as _, CutValue, Digest, Epoch, PaymentId, Slot};
 use std::collections::BTreeSet;
 
-/// Epochs a batch stays live after its cut while some of its payments lack their q applied records here: only live batches are sent again.
+/// Epochs a batch stays live after its cut while some of its payments lack their q applied records
+/// here: only live batches are sent again.
 const KEEP_FOR_RECEIPTS: u64 = 16;
 
-/// Such batches of other gateways may take a gateway's room divided by this. A node that has fetched a cut's batches never gets their applied
-/// records, so it would soon have no room for new ones.
+/// Such batches of other gateways may take a gateway's room divided by this. A node that has
+/// fetched a cut's batches never gets their applied records, so it would soon have no room for new
+/// ones.
 const ROOM_DIVISOR: usize = 16;
 
 impl Certify {
@@ -27,15 +29,18 @@ impl Certify {
             if state.decided.is_full() {
                 state.passed.join(&state.decided);
             } else {
-                state.passed =
-                    Bitmap::from_fn(state.count(), |index| state.slots.get(usize::from(index)).is_some_and(is_passed));
+                state.passed = Bitmap::from_fn(state.count(), |index| {
+                    state.slots.get(usize::from(index)).is_some_and(is_passed)
+                });
             }
         }
     }
 
-    /// Whether a batch has had its time, apart from the wait for receipts. `decided`: the newest cut.
+    /// Whether a batch has had its time, apart from the wait for receipts. `decided`: the newest
+    /// cut.
     fn is_over(&self, cx: &Cx<'_>, state: &BatchState, decided: Epoch) -> bool {
-        // Only a payment that is applied here keeps a batch, because the next cut takes that. Nothing ends a wait for anything else.
+        // Only a payment that is applied here keeps a batch, because the next cut takes that.
+        // Nothing ends a wait for anything else.
         let is_held = |index: u16| {
             let entry = state.slots.get(usize::from(index)).and_then(|slot| self.slots.get(slot));
             entry.is_some_and(|entry| entry.applied.is_some())
@@ -51,28 +56,33 @@ impl Certify {
         }
     }
 
-    /// Drops batches that have had their time, and slots that no live batch names. `decided`: the newest cut. `next`: the value of the
-    /// following one, if it is decided and waits to be executed.
+    /// Drops batches that have had their time, and slots that no live batch names. `decided`: the
+    /// newest cut. `next`: the value of the following one, if it is decided and waits to be
+    /// executed.
     ///
     /// It moves locks to the store, so the step must end before another batch is taken in.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch, next: Option<&CutValue>) {
         let needed: BTreeSet<Digest> =
             next.iter().flat_map(|value| value.bits.iter()).map(|entry| entry.header).collect();
-        let is_done =
-            |digest: &Digest, state: &BatchState| !needed.contains(digest) && self.is_over(cx, state, decided);
+        let is_done = |digest: &Digest, state: &BatchState| {
+            !needed.contains(digest) && self.is_over(cx, state, decided)
+        };
         let (mut done, mut waiting, mut waiting_payments) = (Vec::new(), Vec::new(), 0usize);
-        for (digest, state) in self.batches.iter().filter(|(digest, state)| is_done(digest, state)) {
+        for (digest, state) in self.batches.iter().filter(|(digest, state)| is_done(digest, state))
+        {
             let kept_long = decided.0.saturating_sub(state.decided_at.0) >= KEEP_FOR_RECEIPTS;
             if kept_long || state.applied_bits().is_subset(&state.finals) {
                 done.push(*digest);
-            } else if state.batch.header.gateway != cx.me().replica || state.place != Place::Window {
+            } else if state.batch.header.gateway != cx.me().replica || state.place != Place::Window
+            {
                 waiting.push(*digest);
                 waiting_payments = waiting_payments.saturating_add(state.count().into());
             }
         }
         let is_crowded = waiting.len() > cx.id.gateway_batches() / ROOM_DIVISOR
             || waiting_payments > cx.id.share_of(cx.id.params.window_payments) / ROOM_DIVISOR;
-        // A committee that is closing needs no room, and afterwards exchanges applied records only for the batches that it has kept.
+        // A committee that is closing needs no room, and afterwards exchanges applied records only
+        // for the batches that it has kept.
         if is_crowded && !cx.right.is_closing {
             done.append(&mut waiting);
         }
@@ -92,7 +102,9 @@ impl Certify {
         if self.numbers.get(&(header.gateway, header.number)) == Some(&digest) {
             self.numbers.remove(&(header.gateway, header.number));
         }
-        if let Some(load) = self.load.get_mut(&header.gateway).filter(|_| state.place == Place::Window) {
+        if let Some(load) =
+            self.load.get_mut(&header.gateway).filter(|_| state.place == Place::Window)
+        {
             load.batches = load.batches.saturating_sub(1);
             load.payments = load.payments.saturating_sub(usize::from(header.count));
         }
@@ -113,21 +125,24 @@ impl Certify {
         }
     }
 
-    /// A batch has left although a slot of it is open. If it had the only certificate there, the payment has to be certified again, which the
-    /// locks of its voters see to. `is_own`: this replica is the batch's gateway.
+    /// A batch has left although a slot of it is open. If it had the only certificate there, the
+    /// payment has to be certified again, which the locks of its voters see to. `is_own`: this
+    /// replica is the batch's gateway.
     fn reopen(&mut self, cx: &mut Cx<'_>, slot: &Slot, id: &PaymentId, is_own: bool) {
         if self.certified_position(slot, id).is_none()
             && let Some(entry) = self.slots.get_mut(slot).filter(|entry| entry.applied.is_none())
         {
             entry.certified = entry.certified.filter(|certified| certified != id);
         }
-        if let Some(pending) = self.pool.get_mut(slot).filter(|pending| is_own && pending.id == *id) {
+        if let Some(pending) = self.pool.get_mut(slot).filter(|pending| is_own && pending.id == *id)
+        {
             pending.in_batch = false;
         }
         self.line_up(cx, slot.payer);
     }
 
-    /// Takes in a batch that the next cut names and that gets no place in the window, with all that is stored of it.
+    /// Takes in a batch that the next cut names and that gets no place in the window, with all that
+    /// is stored of it.
     pub(crate) fn take_guest(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch) {
         let (batch, vote) = stored::batch(cx.reader, &digest).unwrap_or((batch, None));
         let place = if planted(Bug::TakeEveryCertifiedBatch) { Place::Window } else { guest(cx) };
@@ -146,8 +161,11 @@ impl Certify {
             let Ok(bytes) = <[u8; 32]>::try_from(key.as_slice()) else { continue };
             let digest = Digest(bytes);
             let Some((batch, vote)) = stored::batch(cx.reader, &digest) else { continue };
-            if batch.header.committee == cx.id.committee.digest() || planted(Bug::CountOldCertificates) {
-                let place = if bool::from_bytes(&value, 1) == Ok(true) { Place::Window } else { guest(cx) };
+            if batch.header.committee == cx.id.committee.digest()
+                || planted(Bug::CountOldCertificates)
+            {
+                let place =
+                    if bool::from_bytes(&value, 1) == Ok(true) { Place::Window } else { guest(cx) };
                 self.restore_batch(cx, digest, batch, vote, place);
             } else {
                 self.restore_closed(cx, digest, batch, vote.is_some());
@@ -156,14 +174,26 @@ impl Certify {
         // Own numbers go on after the highest ever used, forgotten batches included.
         let newest = cx.newest_number(me);
         self.next_number = newest.and_then(BatchNumber::next).unwrap_or_default();
-        // So do own stamps: the newest own batch may be forgotten without a cut above it, if its payments joined by other batches.
+        // So do own stamps: the newest own batch may be forgotten without a cut above it, if its
+        // payments joined by other batches.
         let newest = newest.and_then(|number| cx.numbered(me, number));
         if let Some((batch, _)) = newest.and_then(|digest| stored::batch(cx.reader, &digest)) {
-            cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(batch.header.lamport, batch.header.dense));
+            cx.clocks.merge_within(
+                cx.now,
+                Limit::Own,
+                Stamp::new(batch.header.lamport, batch.header.dense),
+            );
         }
     }
 
-    fn restore_batch(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch, vote: Option<Vote>, place: Place) {
+    fn restore_batch(
+        &mut self,
+        cx: &mut Cx<'_>,
+        digest: Digest,
+        batch: Batch,
+        vote: Option<Vote>,
+        place: Place,
+    ) {
         let me = cx.me().replica;
         let header = batch.header.clone();
         // Of several batches with one number, only that one is ever voted on.
@@ -179,8 +209,10 @@ impl Certify {
         }
         if let Some(vote) = vote {
             self.lock(cx, &digest, &vote.bits);
-            // Not always `me`: a replica whose key has been replaced is a follower, and the vote is its former seat's.
-            let part = VotePart { replica: vote.replica, bits: vote.bits, signature: vote.signature };
+            // Not always `me`: a replica whose key has been replaced is a follower, and the vote is
+            // its former seat's.
+            let part =
+                VotePart { replica: vote.replica, bits: vote.bits, signature: vote.signature };
             if let Some(state) = self.batches.get_mut(&digest) {
                 state.voted = true;
                 state.votes.insert(part.replica, part);
@@ -194,7 +226,11 @@ impl Certify {
                 }
             }
             let quorum = cx.id.committee.quorum();
-            state.finals = Bitmap::at_least(state.count(), quorum, state.applied.values().map(|record| &record.bits));
+            state.finals = Bitmap::at_least(
+                state.count(),
+                quorum,
+                state.applied.values().map(|record| &record.bits),
+            );
         }
         for certificate in stored::certificates(cx.reader, &digest) {
             for vote in certificate.votes().filter(|vote| vote.replica != me) {

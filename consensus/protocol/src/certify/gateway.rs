@@ -1,4 +1,5 @@
-//! The gateway: admits payments, batches them, and batches again what missed its quorum (protocol.md 3.1 to 3.3).
+//! The gateway: admits payments, batches them, and batches again what missed its quorum
+//! (protocol.md 3.1 to 3.3).
 
 use super::pool::Pending;
 use super::thrifty::Spared;
@@ -14,9 +15,12 @@ use crate::verify::verified::{BatchPayments, Submission, Verified};
 use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::message::{Message, VoteRefusal};
 use smt_types::vote::{Vote, VotePart};
-use smt_types::{Address, BatchNumber, Bounded, Digest, PaymentId, ReplicaIndex, Seq, SignedPayment, Slot};
+use smt_types::{
+    Address, BatchNumber, Bounded, Digest, PaymentId, ReplicaIndex, Seq, SignedPayment, Slot,
+};
 
-/// How often a batch or its certificate is sent again to those who have not answered. Then the cut catches them up.
+/// How often a batch or its certificate is sent again to those who have not answered. Then the cut
+/// catches them up.
 const RESENDS: u32 = 8;
 
 /// Longest time before a slow committee is reminded of a batch, microseconds.
@@ -30,7 +34,12 @@ type Chosen = (SignedPayment, PaymentId, Slot);
 
 impl Certify {
     /// A client's payment. Idempotent: the same payment again is answered with its present stage.
-    pub(crate) fn on_submit(&mut self, cx: &mut Cx<'_>, token: Token, payment: Verified<Submission>) {
+    pub(crate) fn on_submit(
+        &mut self,
+        cx: &mut Cx<'_>,
+        token: Token,
+        payment: Verified<Submission>,
+    ) {
         let (payment, id, slot) = payment.into_inner().into_parts();
         let answer = match self.stage_of(cx.reader, cx.ledger, &slot, &id) {
             Some(stage) => Ok(stage),
@@ -50,7 +59,8 @@ impl Certify {
         slot: &Slot,
         id: &PaymentId,
     ) -> Option<Stage> {
-        // A payment in a cut is below its payer's next seq. So the disk is read for late repetitions alone.
+        // A payment in a cut is below its payer's next seq. So the disk is read for late
+        // repetitions alone.
         let is_passed = slot.seq < ledger.cut_seq(&slot.payer);
         if is_passed && self.index.joined(reader, id).is_some() {
             return Some(Stage::Snapshotted);
@@ -68,7 +78,13 @@ impl Certify {
     }
 
     /// The rules of admission that depend on state.
-    pub(super) fn admit(&self, cx: &Cx<'_>, payment: &SignedPayment, id: &PaymentId, slot: Slot) -> Result<(), Reject> {
+    pub(super) fn admit(
+        &self,
+        cx: &Cx<'_>,
+        payment: &SignedPayment,
+        id: &PaymentId,
+        slot: Slot,
+    ) -> Result<(), Reject> {
         let (body, network) = (&payment.payment, &cx.id.network);
         if let Some(reason) = cx.why_not_voting() {
             return Err(Reject::NotVoting(reason));
@@ -94,11 +110,13 @@ impl Certify {
         if let Some(other) = other.filter(|other| other != id) {
             return Err(Reject::SeqConflict { seq: slot.seq, other });
         }
-        // A full queue still takes a payment that can go at once, if its payer has made none since the newest cut.
+        // A full queue still takes a payment that can go at once, if its payer has made none since
+        // the newest cut.
         let max = cx.id.params.hold_max;
         let is_held = || self.is_held(cx, payment, &slot);
         let has_waited = || slot.seq == cx.ledger.cut_seq(&slot.payer) && !is_held();
-        let is_full = self.pool.room(max) == 0 && !(has_waited() && self.pool.has_reserve_for(&slot.payer, max));
+        let is_full = self.pool.room(max) == 0
+            && !(has_waited() && self.pool.has_reserve_for(&slot.payer, max));
         if is_full || (!self.pool.may_hold(max) && is_held()) {
             return Err(Reject::Overloaded { held: self.pool.len() });
         }
@@ -114,8 +132,16 @@ impl Certify {
         not_before: u64,
     ) {
         let held = self.is_held(cx, &payment, &slot);
-        let pending =
-            Pending { payment, id, since: cx.now, not_before, tries: 0, in_batch: false, held, is_stuck: false };
+        let pending = Pending {
+            payment,
+            id,
+            since: cx.now,
+            not_before,
+            tries: 0,
+            in_batch: false,
+            held,
+            is_stuck: false,
+        };
         self.pool.fresh = self.pool.fresh.saturating_add(usize::from(!held));
         if self.pool.fresh == usize::from(cx.id.params.batch_max) {
             self.hasten(cx);
@@ -132,9 +158,14 @@ impl Certify {
     fn is_held(&self, cx: &Cx<'_>, payment: &SignedPayment, slot: &Slot) -> bool {
         let live = cx.ledger.account(&slot.payer).unwrap_or_default();
         if slot.seq <= live.next_seq {
-            return live.balance.after_paying(payment.payment.amount, cx.id.network.limits.fee()).is_none();
+            return live
+                .balance
+                .after_paying(payment.payment.amount, cx.id.network.limits.fee())
+                .is_none();
         }
-        let Some(before) = slot.seq.0.checked_sub(1).map(|seq| Slot { payer: slot.payer, seq: Seq(seq) }) else {
+        let Some(before) =
+            slot.seq.0.checked_sub(1).map(|seq| Slot { payer: slot.payer, seq: Seq(seq) })
+        else {
             return false;
         };
         // The payment before it moves if a batch names it, or if it is queued and not held.
@@ -153,11 +184,17 @@ impl Certify {
     /// How much longer the next batch has to wait, microseconds. A full one waits for no answers.
     fn batch_wait_us(&self, cx: &Cx<'_>) -> u64 {
         let (me, params) = (cx.me().replica, &cx.id.params);
-        let numbers = self.numbers.range((me, BatchNumber(0))..=(me, self.next_number)).rev().take(OPEN_COUNTED);
+        let numbers = self
+            .numbers
+            .range((me, BatchNumber(0))..=(me, self.next_number))
+            .rev()
+            .take(OPEN_COUNTED);
         let mut own = numbers.filter_map(|(_, digest)| self.batches.get(digest)).peekable();
         let Some(newest_at) = own.peek().map(|state| state.opened_at) else { return 0 };
         let is_full = self.pool.fresh >= usize::from(params.batch_max);
-        let open = own.take_while(|state| !is_full && !state.returned && state.votes.len() < cx.id.committee.quorum());
+        let open = own.take_while(|state| {
+            !is_full && !state.returned && state.votes.len() < cx.id.committee.quorum()
+        });
         let for_answers = pacing::for_answers_us(params, open.map(BatchState::count));
         let live = self.load.get(&me).map_or(0, |load| load.batches);
         let for_room = pacing::for_room_us(params, live as u64, cx.id.gateway_batches() as u64);
@@ -182,7 +219,8 @@ impl Certify {
         }
         self.flush_at = None;
         if !cx.is_working() || self.is_overloaded(cx, cx.me().replica) {
-            // The queue waits until this replica may vote, or until cuts have caught up. When it is full, clients hear so.
+            // The queue waits until this replica may vote, or until cuts have caught up. When it is
+            // full, clients hear so.
             let wait = cx.id.params.ask_us;
             self.flush_in(cx, wait);
             return;
@@ -212,8 +250,15 @@ impl Certify {
         self.settle(cx);
     }
 
-    /// Adds at most `room` of the payer's payments that can go into a batch now, in seq order. Returns whether room was too small.
-    fn ready_run(&mut self, cx: &mut Cx<'_>, payer: Address, room: usize, batch: &mut Vec<Chosen>) -> bool {
+    /// Adds at most `room` of the payer's payments that can go into a batch now, in seq order.
+    /// Returns whether room was too small.
+    fn ready_run(
+        &mut self,
+        cx: &mut Cx<'_>,
+        payer: Address,
+        room: usize,
+        batch: &mut Vec<Chosen>,
+    ) -> bool {
         let live = cx.ledger.account(&payer).unwrap_or_default();
         let (mut next, mut left) = (live.next_seq, live.balance);
         let full = batch.len().saturating_add(room);
@@ -232,7 +277,8 @@ impl Certify {
             if pending.in_batch || pending.not_before > cx.now {
                 break;
             }
-            let rest = left.after_paying(pending.payment.payment.amount, cx.id.network.limits.fee());
+            let rest =
+                left.after_paying(pending.payment.payment.amount, cx.id.network.limits.fee());
             let (Some(rest), Some(after)) = (rest, next.next()) else {
                 self.stop_at(cx, &slot);
                 break;
@@ -243,7 +289,8 @@ impl Certify {
             pending.in_batch = true;
             batch.push((pending.payment.clone(), pending.id, slot));
             (next, left) = (after, rest);
-            // A cut decides one contested slot of a payer. The payments behind it would only be locked, and batched again after each cut.
+            // A cut decides one contested slot of a payer. The payments behind it would only be
+            // locked, and batched again after each cut.
             if self.contested.contains(&slot) {
                 break;
             }
@@ -251,7 +298,8 @@ impl Certify {
         false
     }
 
-    /// A payer's queue cannot go on at this slot, for a reason that costs the payer nothing. So it must not take the room of other payers.
+    /// A payer's queue cannot go on at this slot, for a reason that costs the payer nothing. So it
+    /// must not take the room of other payers.
     fn stop_at(&mut self, cx: &mut Cx<'_>, slot: &Slot) {
         for surplus in self.pool.stop_at(slot, cx.id.params.hold_max) {
             self.give_up(
@@ -262,10 +310,14 @@ impl Certify {
         }
     }
 
-    /// Signs a batch over `payments`, votes on it, and sends it out. Header, payments and own vote are one synced record.
+    /// Signs a batch over `payments`, votes on it, and sends it out. Header, payments and own vote
+    /// are one synced record.
     fn open_batch(&mut self, cx: &mut Cx<'_>, chosen: Vec<Chosen>) {
         let (payments, ids, slots): (Vec<_>, _, _) = chosen.into_iter().collect();
-        let (Ok(count), Some(after)) = (u16::try_from(payments.len()), self.next_number.next()) else { return };
+        let (Ok(count), Some(after)) = (u16::try_from(payments.len()), self.next_number.next())
+        else {
+            return;
+        };
         let Some(Stamp { lamport, dense }) = cx.clocks.stamp(cx.now) else { return };
         let leaves: Vec<Digest> = payments.iter().map(SignedPayment::leaf).collect();
         let me = cx.me();
@@ -284,7 +336,13 @@ impl Certify {
         let digest = header.digest();
         let signature = cx.id.signer.sign(&digest);
         let batch = Batch { header, signature, payments: Bounded::truncated(payments) };
-        self.take_in(cx, batch, BatchPayments { ids, slots, are_verified: true }, digest, Place::Window);
+        self.take_in(
+            cx,
+            batch,
+            BatchPayments { ids, slots, are_verified: true },
+            digest,
+            Place::Window,
+        );
         self.vote_on(cx, digest, me);
         if let Some(opening) = self.opening(cx, &digest) {
             self.ask_voters(cx, digest, opening);
@@ -295,7 +353,8 @@ impl Certify {
         cx.arm(self.patience(cx), Timer::Batch(digest));
     }
 
-    /// How long a batch of ours waits before voters are reminded of it. Longer where they answer slowly: an overloaded shard would only resend.
+    /// How long a batch of ours waits before voters are reminded of it. Longer where they answer
+    /// slowly: an overloaded shard would only resend.
     fn patience(&self, cx: &Cx<'_>) -> u64 {
         self.answer_us.saturating_mul(4).min(PATIENCE_US_MAX).max(cx.wait_us(Wait::Batch))
     }
@@ -309,7 +368,12 @@ impl Certify {
     }
 
     /// A voter's answer to one of our batches. Returns whether the cut may go on.
-    pub(crate) fn on_vote(&mut self, cx: &mut Cx<'_>, vote: Vote, advice: Vec<(u16, VoteRefusal)>) -> bool {
+    pub(crate) fn on_vote(
+        &mut self,
+        cx: &mut Cx<'_>,
+        vote: Vote,
+        advice: Vec<(u16, VoteRefusal)>,
+    ) -> bool {
         let (digest, voter) = (vote.header, vote.replica);
         let Some(state) = self.batches.get(&digest) else {
             cx.ignore(Ignored::NoBatch);
@@ -329,24 +393,28 @@ impl Certify {
         for (index, refusal) in advice {
             let item = self.batches.get(&digest).and_then(|state| state.item(index));
             let Some((_, _, slot)) = item else { continue };
-            // At that slot alone: a voter could name any number of others, and all would be remembered.
+            // At that slot alone: a voter could name any number of others, and all would be
+            // remembered.
             if let VoteRefusal::Locked(other) = refusal
                 && other.payment.slot() == slot
             {
                 self.learn_rival(cx, *other);
             }
         }
-        // The certificate goes before the applied record: whoever got the latter first would ask for the whole batch.
+        // The certificate goes before the applied record: whoever got the latter first would ask
+        // for the whole batch.
         self.announce(cx, digest, voter);
         self.settle(cx);
-        let all = self.batches.get(&digest).is_some_and(|s| s.votes.len() >= cx.id.committee.size());
+        let all =
+            self.batches.get(&digest).is_some_and(|s| s.votes.len() >= cx.id.committee.size());
         if all {
             self.return_uncertified(cx, &digest);
         }
         true
     }
 
-    /// Sends a certificate of ours, after `voter` has answered, to whoever may lack one of something new.
+    /// Sends a certificate of ours, after `voter` has answered, to whoever may lack one of
+    /// something new.
     fn announce(&mut self, cx: &mut Cx<'_>, digest: Digest, voter: ReplicaIndex) {
         let me = cx.me().replica;
         let Some(state) = self.batches.get_mut(&digest) else { return };
@@ -358,13 +426,17 @@ impl Certify {
             }
             return;
         }
-        // Voters that have accepted less than others. Those that have not answered are reminded by the timer.
+        // Voters that have accepted less than others. Those that have not answered are reminded by
+        // the timer.
         let Some(own) = state.votes.get(&me) else { return };
         let lacks = |part: &&VotePart| {
             let knows = part.bits.both(&own.bits);
-            part.replica != me && (is_new || part.replica == voter) && !state.certified.is_subset(&knows)
+            part.replica != me
+                && (is_new || part.replica == voter)
+                && !state.certified.is_subset(&knows)
         };
-        let lacking: Vec<ReplicaIndex> = state.votes.values().filter(lacks).map(|part| part.replica).collect();
+        let lacking: Vec<ReplicaIndex> =
+            state.votes.values().filter(lacks).map(|part| part.replica).collect();
         for replica in lacking {
             if let Some(certificate) = self.certificate(&digest) {
                 cx.send(cx.id.peer(replica), Message::Certificate(Box::new(certificate)));
@@ -385,16 +457,21 @@ impl Certify {
             .collect();
         for (slot, id) in missed {
             let certified = self.slots.get(&slot).is_some_and(|e| e.certified == Some(id));
-            let Some(pending) = self.pool.get_mut(&slot).filter(|p| p.id == id && !certified) else { continue };
+            let Some(pending) = self.pool.get_mut(&slot).filter(|p| p.id == id && !certified)
+            else {
+                continue;
+            };
             pending.in_batch = false;
-            let wait = cx.id.params.retry_us.saturating_mul(1 << pending.tries.min(RETRY_DOUBLINGS));
+            let wait =
+                cx.id.params.retry_us.saturating_mul(1 << pending.tries.min(RETRY_DOUBLINGS));
             pending.tries = pending.tries.saturating_add(1);
             pending.not_before = cx.now.saturating_add(wait);
             cx.arm(wait, Timer::Pending(slot));
         }
     }
 
-    /// A batch of ours has been out for a while: remind those who have not answered, and queue again what missed its quorum.
+    /// A batch of ours has been out for a while: remind those who have not answered, and queue
+    /// again what missed its quorum.
     pub(crate) fn on_batch_timer(&mut self, cx: &mut Cx<'_>, digest: Digest) {
         let (me, committee) = (cx.me().replica, &cx.id.committee);
         let Some(state) = self.batches.get_mut(&digest) else { return };
@@ -410,7 +487,8 @@ impl Certify {
         }
         state.resent = state.resent.saturating_add(1);
         let times = 1 << state.resent.min(6);
-        let unanswered: Vec<_> = committee.indices().filter(|r| *r != me && !state.votes.contains_key(r)).collect();
+        let unanswered: Vec<_> =
+            committee.indices().filter(|r| *r != me && !state.votes.contains_key(r)).collect();
         let unapplied: Vec<_> = committee
             .indices()
             .filter(|r| *r != me && !state.certified.is_empty())
@@ -441,25 +519,33 @@ impl Certify {
         }
     }
 
-    /// A queued payment has waited: batch it again, or give it up. Time spent behind earlier payments of its payer does not count: the one that
-    /// keeps the others waiting is given up first, and they after it.
+    /// A queued payment has waited: batch it again, or give it up. Time spent behind earlier
+    /// payments of its payer does not count: the one that keeps the others waiting is given up
+    /// first, and they after it.
     pub(crate) fn on_pending_timer(&mut self, cx: &mut Cx<'_>, slot: Slot) {
         let Some(pending) = self.pool.get(&slot) else { return };
         let live = cx.ledger.account(&slot.payer).unwrap_or_default();
-        let (amount, tried) = (pending.payment.payment.amount, pending.tries > 0 || pending.in_batch);
-        let (is_next, held) = (slot.seq == live.next_seq, self.is_held(cx, &pending.payment, &slot));
+        let (amount, tried) =
+            (pending.payment.payment.amount, pending.tries > 0 || pending.in_batch);
+        let (is_next, held) =
+            (slot.seq == live.next_seq, self.is_held(cx, &pending.payment, &slot));
         let is_behind = !is_next && !held && !tried;
         let since = self.pool.look(&slot, held, is_behind, cx.now);
         let waits = |limit: u64| cx.now.saturating_sub(since) < limit;
         let params = &cx.id.params;
         let reject = if slot.seq < live.next_seq {
             Some(Reject::SeqTooLow { got: slot.seq, next: live.next_seq })
-        } else if is_behind || waits(if tried || !held { params.expire_us } else { params.hold_us }) {
+        } else if is_behind || waits(if tried || !held { params.expire_us } else { params.hold_us })
+        {
             None
         } else if tried || !held {
             Some(Reject::Expired { waiting_for: "a quorum of votes" })
         } else if is_next {
-            Some(Reject::InsufficientFunds { balance: live.balance, amount, fee: cx.id.network.limits.fee() })
+            Some(Reject::InsufficientFunds {
+                balance: live.balance,
+                amount,
+                fee: cx.id.network.limits.fee(),
+            })
         } else {
             Some(Reject::Expired { waiting_for: "an earlier payment of the same payer" })
         };
@@ -472,7 +558,8 @@ impl Certify {
         }
     }
 
-    /// A queued payment is given up: its slot is void, or another payment's, or it has waited too long.
+    /// A queued payment is given up: its slot is void, or another payment's, or it has waited too
+    /// long.
     pub(crate) fn give_up(&mut self, cx: &mut Cx<'_>, slot: &Slot, reject: Reject) {
         if let Some(Pending { id, payment, .. }) = self.pool.remove(slot) {
             cx.event(Event::GaveUp { id, payment: Box::new(payment), reject });

@@ -20,7 +20,8 @@ pub(crate) struct Pending {
     pub(crate) in_batch: bool,
     /// An earlier seq or its funds are missing. Nobody waits behind it.
     pub(crate) held: bool,
-    /// It came behind payments that could go, but its payer's queue has stopped before it. It counts as held.
+    /// It came behind payments that could go, but its payer's queue has stopped before it. It
+    /// counts as held.
     pub(crate) is_stuck: bool,
 }
 
@@ -72,8 +73,10 @@ impl Rate {
     pub(crate) fn count(&mut self, now: u64) {
         let window = now / WINDOW_US;
         if window != self.window {
-            // Half of what was known, half of what is new; windows in which nothing came halve it each.
-            let gone = u32::try_from(window.saturating_sub(self.window).saturating_sub(1)).unwrap_or(u32::MAX);
+            // Half of what was known, half of what is new; windows in which nothing came halve it
+            // each.
+            let gone = u32::try_from(window.saturating_sub(self.window).saturating_sub(1))
+                .unwrap_or(u32::MAX);
             let seen = self.counted.saturating_mul(1_000_000 / WINDOW_US);
             self.rate = (self.rate.saturating_add(seen) / 2).checked_shr(gone).unwrap_or(0);
             (self.window, self.counted) = (window, 0);
@@ -103,33 +106,40 @@ pub(crate) struct Pool {
     busy: (u64, u64),
     /// Payers to look at, first come first served.
     line: VecDeque<Address>,
-    /// When the first wait of each payment ends, ascending, since all wait equally long. May name payments that are gone.
+    /// When the first wait of each payment ends, ascending, since all wait equally long. May name
+    /// payments that are gone.
     waits: VecDeque<(u64, Slot)>,
 }
 
 impl Pool {
-    /// Payments that may still come in, where the queue may hold `max` at most. At the rate at which payments leave, the queue must be empty
-    /// within [`Wait::Queue`]: a longer one only makes everybody late (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012).
+    /// Payments that may still come in, where the queue may hold `max` at most. At the rate at
+    /// which payments leave, the queue must be empty within [`Wait::Queue`]: a longer one only
+    /// makes everybody late (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012).
     pub(crate) fn room(&self, max: usize) -> usize {
         self.room_beyond(max, 0)
     }
 
     /// Whether a payer who has nothing in the queue finds a place in the reserve.
     pub(crate) fn has_reserve_for(&self, payer: &Address, max: usize) -> bool {
-        self.payers.get(payer).is_none_or(|queue| queue.waiting.is_empty()) && self.room_beyond(max, RESERVE) > 0
+        self.payers.get(payer).is_none_or(|queue| queue.waiting.is_empty())
+            && self.room_beyond(max, RESERVE) > 0
     }
 
-    /// Whether another held payment finds a place. They may never pay a fee, so they get only half of `max`.
+    /// Whether another held payment finds a place. They may never pay a fee, so they get only half
+    /// of `max`.
     pub(crate) fn may_hold(&self, max: usize) -> bool {
         self.held < max / 2
     }
 
-    /// A payer's queue cannot go on at `slot`, so its payments from there on count as held. Returns those that find no place as such.
+    /// A payer's queue cannot go on at `slot`, so its payments from there on count as held. Returns
+    /// those that find no place as such.
     pub(crate) fn stop_at(&mut self, slot: &Slot, max: usize) -> Vec<Slot> {
         let Some(queue) = self.payers.get_mut(&slot.payer) else { return Vec::new() };
         let first = queue.position(slot.seq).unwrap_or_else(|behind| behind);
         let mut surplus = Vec::new();
-        for (seq, pending) in queue.waiting.iter_mut().skip(first).filter(|(_, pending)| pending.as_held() == 0) {
+        for (seq, pending) in
+            queue.waiting.iter_mut().skip(first).filter(|(_, pending)| pending.as_held() == 0)
+        {
             if self.held >= max / 2 && !pending.in_batch && pending.tries == 0 {
                 surplus.push(Slot { payer: slot.payer, seq: *seq });
             } else {
@@ -142,12 +152,20 @@ impl Pool {
     fn room_beyond(&self, max: usize, more: usize) -> usize {
         let wait_us = self.round_trip.wait_us(Wait::Queue);
         let soon = self.departures.per_second().saturating_mul(wait_us) / 1_000_000;
-        // Held payments keep nobody waiting. They have only a part of `max`, and cannot shut out what could go at once.
+        // Held payments keep nobody waiting. They have only a part of `max`, and cannot shut out
+        // what could go at once.
         let moving = self.payments.saturating_sub(self.held);
         let (since, newest) = self.busy;
-        let least = if moving == 0 || newest.saturating_sub(since) < wait_us { BURST_MAX } else { ROOM_MIN };
+        let least = if moving == 0 || newest.saturating_sub(since) < wait_us {
+            BURST_MAX
+        } else {
+            ROOM_MIN
+        };
         let limit = usize::try_from(soon).unwrap_or(max).max(least).min(max);
-        limit.saturating_add(more).saturating_sub(moving).min(max.saturating_add(more).saturating_sub(self.payments))
+        limit
+            .saturating_add(more)
+            .saturating_sub(moving)
+            .min(max.saturating_add(more).saturating_sub(self.payments))
     }
 
     /// Number of payments.
@@ -157,7 +175,11 @@ impl Pool {
 
     pub(crate) fn get(&self, slot: &Slot) -> Option<&Pending> {
         let queue = self.payers.get(&slot.payer)?;
-        queue.position(slot.seq).ok().and_then(|at| queue.waiting.get(at)).map(|(_, pending)| pending)
+        queue
+            .position(slot.seq)
+            .ok()
+            .and_then(|at| queue.waiting.get(at))
+            .map(|(_, pending)| pending)
     }
 
     pub(crate) fn get_mut(&mut self, slot: &Slot) -> Option<&mut Pending> {
@@ -166,7 +188,8 @@ impl Pool {
         queue.waiting.get_mut(at).map(|(_, pending)| pending)
     }
 
-    /// Adds a payment at a slot that has none; its first wait ends at `wait_until`, which never goes back.
+    /// Adds a payment at a slot that has none; its first wait ends at `wait_until`, which never
+    /// goes back.
     pub(crate) fn insert(&mut self, slot: Slot, pending: Pending, wait_until: u64) {
         if self.payments == self.held {
             self.busy.0 = pending.since;
@@ -189,7 +212,8 @@ impl Pool {
         self.waits.push_back((wait_until, slot));
     }
 
-    /// Notes whether a payment is held, and whether it is behind others of its payer. Returns since when it is not behind others.
+    /// Notes whether a payment is held, and whether it is behind others of its payer. Returns since
+    /// when it is not behind others.
     pub(crate) fn look(&mut self, slot: &Slot, held: bool, is_behind: bool, now: u64) -> u64 {
         let Some(pending) = self.get_mut(slot) else { return now };
         let before = pending.as_held();
@@ -216,7 +240,8 @@ impl Pool {
 
     /// Puts a payer into the line if it has payments and is not there yet. Returns whether it did.
     pub(crate) fn line_up(&mut self, payer: Address) -> bool {
-        let Some(queue) = self.payers.get_mut(&payer).filter(|queue| !queue.in_line && !queue.waiting.is_empty())
+        let Some(queue) =
+            self.payers.get_mut(&payer).filter(|queue| !queue.in_line && !queue.waiting.is_empty())
         else {
             return false;
         };
@@ -270,11 +295,16 @@ mod tests {
     fn fill(pool: &mut Pool, count: u64, held: bool, now: u64) {
         let key = SecretKey::from_seed([u8::from(held) + 1; 32]);
         for seq in 0..count {
-            let body = Payment::new(NetworkId(1), key.public(), Seq(seq), Address([7; 32]), Amount(1));
+            let body =
+                Payment::new(NetworkId(1), key.public(), Seq(seq), Address([7; 32]), Amount(1));
             let (slot, id) = (body.slot(), body.id());
             let payment = SignedPayment { payment: body, signature: smt_types::Signature([0; 64]) };
             let (since, not_before, tries, in_batch) = (now, 0, 0, false);
-            pool.insert(slot, Pending { payment, id, since, not_before, tries, in_batch, held, is_stuck: false }, 0);
+            pool.insert(
+                slot,
+                Pending { payment, id, since, not_before, tries, in_batch, held, is_stuck: false },
+                0,
+            );
         }
     }
 
@@ -283,7 +313,11 @@ mod tests {
         let mut pool = Pool::default();
         assert_eq!(pool.room(MAX), BURST_MAX);
         fill(&mut pool, 1_024, true, 0);
-        assert_eq!(pool.room(MAX), BURST_MAX, "payments that wait for an earlier seq shut nobody out");
+        assert_eq!(
+            pool.room(MAX),
+            BURST_MAX,
+            "payments that wait for an earlier seq shut nobody out"
+        );
         fill(&mut pool, 23, false, 0);
         assert_eq!(pool.room(MAX), BURST_MAX - 23, "nobody waits behind them yet");
         fill(&mut pool, 24, false, WAIT_US);
@@ -300,7 +334,11 @@ mod tests {
         fill(&mut pool, 100, true, 0);
         let flooder = SecretKey::from_seed([2; 32]).public().address();
         assert_eq!(
-            (pool.room(100), pool.has_reserve_for(&flooder, 100), pool.has_reserve_for(&other, 100)),
+            (
+                pool.room(100),
+                pool.has_reserve_for(&flooder, 100),
+                pool.has_reserve_for(&other, 100)
+            ),
             (0, false, true)
         );
         fill(&mut pool, RESERVE as u64, false, 0);

@@ -12,7 +12,9 @@ use smt_types::batch::Batch;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
 use smt_types::vote::{Applied, Certificate, Vote, VotePart};
-use smt_types::{Address, Bitmap, Bounded, Digest, Epoch, PaymentId, ReplicaIndex, Signature, Slot};
+use smt_types::{
+    Address, Bitmap, Bounded, Digest, Epoch, PaymentId, ReplicaIndex, Signature, Slot,
+};
 use std::collections::BTreeMap;
 
 impl Certify {
@@ -39,7 +41,9 @@ impl Certify {
         let is_named = need != Need::None || planted(Bug::TakeEveryCertifiedBatch);
         match stored::batch(cx.reader, &digest) {
             // Only a liar names a batch of a closed committee under the present one.
-            Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => cx.ignore(Ignored::Unfit),
+            Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => {
+                cx.ignore(Ignored::Unfit)
+            }
             Some((batch, _)) if is_named && self.certifies_open(cx, &batch, &certificate) => {
                 self.take_guest(cx, digest, batch);
                 self.merge_certificate(cx, certificate);
@@ -53,7 +57,8 @@ impl Certify {
             None => {
                 cx.ignore(Ignored::NoBatch);
                 let count = certificate.votes.first().map_or(0, |part| part.bits.count());
-                // Never asked for at once: the answer to the answer would go round as fast as the network carries it.
+                // Never asked for at once: the answer to the answer would go round as fast as the
+                // network carries it.
                 let early = match is_named {
                     _ if certificate.certified(count, cx.id.committee.quorum()).is_empty() => None,
                     true => Some(fetcher.expect(cx.now, from.replica, digest)),
@@ -68,14 +73,25 @@ impl Certify {
     }
 
     /// Whether a certificate proves a payment of a batch whose slot no cut has passed.
-    pub(super) fn certifies_open(&self, cx: &Cx<'_>, batch: &Batch, certificate: &Certificate) -> bool {
-        self.names_open(cx, batch, &certificate.certified(batch.header.count, cx.id.committee.quorum()))
+    pub(super) fn certifies_open(
+        &self,
+        cx: &Cx<'_>,
+        batch: &Batch,
+        certificate: &Certificate,
+    ) -> bool {
+        self.names_open(
+            cx,
+            batch,
+            &certificate.certified(batch.header.count, cx.id.committee.quorum()),
+        )
     }
 
     /// Whether one of the slots that `bits` of a batch name is in no cut.
     pub(crate) fn names_open(&self, cx: &Cx<'_>, batch: &Batch, bits: &Bitmap) -> bool {
         let slots = bits.iter().filter_map(|index| batch.payments.get(usize::from(index)));
-        slots.map(|signed| signed.payment.slot()).any(|slot| slot.seq >= cx.ledger.cut_seq(&slot.payer))
+        slots
+            .map(|signed| signed.payment.slot())
+            .any(|slot| slot.seq >= cx.ledger.cut_seq(&slot.payer))
     }
 
     /// Adds votes to a known batch.
@@ -88,16 +104,20 @@ impl Certify {
         self.recount(cx, digest);
     }
 
-    /// Some voters may have sent this replica other votes than those in a certificate. If it proves what the votes here do not, it is kept
-    /// beside them, and handed on with them. So such voters cannot keep a certificate from counting here.
+    /// Some voters may have sent this replica other votes than those in a certificate. If it proves
+    /// what the votes here do not, it is kept beside them, and handed on with them. So such voters
+    /// cannot keep a certificate from counting here.
     pub(crate) fn keep_proof(&mut self, cx: &mut Cx<'_>, certificate: &Certificate) {
         let (quorum, me) = (cx.id.committee.quorum(), cx.me().replica);
         let Some(state) = self.batches.get_mut(&certificate.header) else { return };
         let (count, header) = (state.count(), &state.batch.header);
-        let same_batch = (header.gateway, header.number) == (certificate.gateway, certificate.number);
+        let same_batch =
+            (header.gateway, header.number) == (certificate.gateway, certificate.number);
         let differs = |part: &&VotePart| {
             let known = state.votes.get(&part.replica);
-            part.replica != me && part.bits.count() == count && known.is_some_and(|known| known.bits != part.bits)
+            part.replica != me
+                && part.bits.count() == count
+                && known.is_some_and(|known| known.bits != part.bits)
         };
         let others: Vec<VotePart> = certificate.votes.iter().filter(differs).cloned().collect();
         if !same_batch || others.is_empty() {
@@ -112,14 +132,18 @@ impl Certify {
         if new.is_empty() {
             return;
         }
-        let proof = Certificate { votes: Bounded::truncated(votes.into_values().collect()), ..certificate.clone() };
+        let proof = Certificate {
+            votes: Bounded::truncated(votes.into_values().collect()),
+            ..certificate.clone()
+        };
         let key = stored::proof_key(&certificate.header, state.proofs.len());
         cx.write(stored::put(Column::Certificate, key, &proof));
         state.proved.join(&new);
         state.proofs.push(proof);
     }
 
-    /// Adds one vote to a known batch. A second, different one is evidence against the voter and is not counted.
+    /// Adds one vote to a known batch. A second, different one is evidence against the voter and is
+    /// not counted.
     pub(crate) fn merge_vote(&mut self, cx: &mut Cx<'_>, vote: Vote) {
         if vote.replica == cx.me().replica {
             self.check_own_vote(cx, &vote);
@@ -127,18 +151,22 @@ impl Certify {
         }
         let Some(state) = self.batches.get_mut(&vote.header) else { return };
         let header = &state.batch.header;
-        if (header.gateway, header.number, header.count) != (vote.gateway, vote.number, vote.bits.count()) {
+        if (header.gateway, header.number, header.count)
+            != (vote.gateway, vote.number, vote.bits.count())
+        {
             cx.ignore(Ignored::Unfit);
             return;
         }
         match state.votes.get(&vote.replica) {
             None => {
-                let part = VotePart { replica: vote.replica, bits: vote.bits, signature: vote.signature };
+                let part =
+                    VotePart { replica: vote.replica, bits: vote.bits, signature: vote.signature };
                 state.votes.insert(vote.replica, part);
             }
             Some(part) if part.bits == vote.bits => {}
             Some(part) => {
-                let first = Vote { bits: part.bits.clone(), signature: part.signature, ..vote.clone() };
+                let first =
+                    Vote { bits: part.bits.clone(), signature: part.signature, ..vote.clone() };
                 let replica = vote.replica;
                 cx.record_misbehaviour(Evidence::Votes(Box::new([first, vote])), replica);
             }
@@ -167,7 +195,9 @@ impl Certify {
     fn on_certified(&mut self, cx: &mut Cx<'_>, digest: Digest, fresh: &Bitmap) {
         let Certify { batches, slots, work, .. } = self;
         // Nothing is applied through a guest.
-        let Some(state) = batches.get(&digest).filter(|state| state.place == Place::Window) else { return };
+        let Some(state) = batches.get(&digest).filter(|state| state.place == Place::Window) else {
+            return;
+        };
         if state.since < cx.now {
             state.prefetch(slots, cx.ledger);
         }
@@ -177,9 +207,12 @@ impl Certify {
             let entry = slots.entry(slot).or_default();
             match entry.certified {
                 None => (entry.certified, entry.certified_at) = (Some(id), Some((digest, index))),
-                Some(other) if other == id => entry.certified_at = entry.certified_at.or(Some((digest, index))),
+                Some(other) if other == id => {
+                    entry.certified_at = entry.certified_at.or(Some((digest, index)))
+                }
                 Some(other) => {
-                    // Only beyond the fault bound. Both are kept as evidence; nothing is voted or applied here any more.
+                    // Only beyond the fault bound. Both are kept as evidence; nothing is voted or
+                    // applied here any more.
                     entry.forked = true;
                     forks.push((slot, other, id));
                     continue;
@@ -191,14 +224,20 @@ impl Certify {
             payments.push((id, index));
         }
         if !payments.is_empty() {
-            cx.event(Event::Stages { stage: Stage::Certified, batch: digest, epoch: Epoch(0), payments });
+            cx.event(Event::Stages {
+                stage: Stage::Certified,
+                batch: digest,
+                epoch: Epoch(0),
+                payments,
+            });
         }
         for (slot, first, second) in forks {
             self.two_certificates(cx, slot, first, second);
         }
     }
 
-    /// Applies whatever has become applicable, then signs what is new as applied. What becomes final by that funds more payments.
+    /// Applies whatever has become applicable, then signs what is new as applied. What becomes
+    /// final by that funds more payments.
     pub(crate) fn settle(&mut self, cx: &mut Cx<'_>) {
         loop {
             while let Some(payer) = self.work.pop_front() {
@@ -219,7 +258,9 @@ impl Certify {
         let live = cx.ledger.account(&payer).unwrap_or_default();
         let slot = Slot { payer, seq: live.next_seq };
         let Some(entry) = self.slots.get(&slot) else { return false };
-        let Some(id) = entry.certified.filter(|_| !entry.forked && entry.applied.is_none()) else { return false };
+        let Some(id) = entry.certified.filter(|_| !entry.forked && entry.applied.is_none()) else {
+            return false;
+        };
         if self.is_frozen(&slot) {
             return false;
         }
@@ -232,7 +273,8 @@ impl Certify {
             Ok(()) => {}
             Err(ApplyError::Unfunded { .. }) if planted(Bug::NegativeIntermediates) => {}
             Err(ApplyError::Unfunded { .. }) => {
-                // Its funding is final somewhere, or voters would not have accepted it. This replica hears of it, or the cut brings it.
+                // Its funding is final somewhere, or voters would not have accepted it. This
+                // replica hears of it, or the cut brings it.
                 self.unfunded.insert(payer);
                 return false;
             }
@@ -249,12 +291,16 @@ impl Certify {
     /// A payment that is applied here is final: its payee may spend the money.
     fn credit(&mut self, cx: &mut Cx<'_>, digest: &Digest, index: u16) {
         let Certify { batches, slots, .. } = self;
-        let Some(payment) = batches.get(digest).and_then(|state| state.known(index)) else { return };
+        let Some(payment) = batches.get(digest).and_then(|state| state.known(index)) else {
+            return;
+        };
         let payee = payment.payment.payee;
         if !cx.me().shard.contains(&payee) {
             return;
         }
-        let Some(entry) = slots.get_mut(&payment.slot).filter(|e| !e.credited && e.applied == Some(payment.id)) else {
+        let Some(entry) =
+            slots.get_mut(&payment.slot).filter(|e| !e.credited && e.applied == Some(payment.id))
+        else {
             return;
         };
         entry.credited = true;
@@ -307,7 +353,9 @@ impl Certify {
     /// Sends our applied record of a batch that is not final yet to all: its gateway may be gone.
     pub(crate) fn spread_applied(&self, cx: &mut Cx<'_>, digest: &Digest) {
         let Some(state) = self.batches.get(digest) else { return };
-        if let Some(own) = state.applied.get(&cx.me().replica).filter(|own| !own.bits.is_subset(&state.finals)) {
+        if let Some(own) =
+            state.applied.get(&cx.me().replica).filter(|own| !own.bits.is_subset(&state.finals))
+        {
             cx.broadcast(Message::Applied(Box::new(own.clone())));
         }
     }
@@ -332,7 +380,9 @@ impl Certify {
             return;
         }
         match stored::batch(cx.reader, &applied.header) {
-            Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => cx.ignore(Ignored::Unfit),
+            Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => {
+                cx.ignore(Ignored::Unfit)
+            }
             Some(_) => {
                 cx.ignore(Ignored::Decided);
                 keep_applied(cx, &applied);
@@ -356,7 +406,8 @@ impl Certify {
             cx.ignore(Ignored::Unfit);
             return;
         }
-        let newer = state.applied.get(&applied.replica).is_none_or(|before| extends(&applied, before));
+        let newer =
+            state.applied.get(&applied.replica).is_none_or(|before| extends(&applied, before));
         if !newer {
             cx.ignore(Ignored::Known);
             return;
@@ -366,13 +417,19 @@ impl Certify {
             cx.write(stored::put(Column::Applied, key, &applied));
         }
         state.applied.insert(applied.replica, applied);
-        let finals = Bitmap::at_least(state.count(), quorum, state.applied.values().map(|record| &record.bits));
+        let finals = Bitmap::at_least(
+            state.count(),
+            quorum,
+            state.applied.values().map(|record| &record.bits),
+        );
         let fresh = finals.without(&state.finals);
         state.finals.join(&fresh);
         let credited = fresh.both(&state.applied_here);
         if !credited.is_empty() {
             self.slots.prefetch_values(&state.slots, SlotState::touch);
-            cx.ledger.prefetch(&state.batch.payments.iter().map(|signed| signed.payment.payee).collect::<Vec<_>>());
+            cx.ledger.prefetch(
+                &state.batch.payments.iter().map(|signed| signed.payment.payee).collect::<Vec<_>>(),
+            );
         }
         let mut by_epoch: BTreeMap<Epoch, Vec<(PaymentId, u16)>> = BTreeMap::new();
         for index in fresh.iter() {
@@ -407,7 +464,10 @@ impl Certify {
         let (batch, certificates) = match self.batches.get(digest) {
             Some(state) => {
                 let proofs = state.proofs.iter().cloned();
-                (state.batch.clone(), self.certificate(digest).into_iter().chain(proofs).collect::<Vec<_>>())
+                (
+                    state.batch.clone(),
+                    self.certificate(digest).into_iter().chain(proofs).collect::<Vec<_>>(),
+                )
             }
             None => match stored::batch(cx.reader, digest) {
                 Some((batch, _)) => (batch, stored::certificates(cx.reader, digest)),
@@ -428,7 +488,8 @@ impl Certify {
             return;
         }
         let live = self.batches.get(&vote.header).and_then(|s| s.votes.get(&cx.me().replica));
-        let same = live.is_some_and(|part| part.bits == vote.bits) || stored.is_some_and(|own| own.bits == vote.bits);
+        let same = live.is_some_and(|part| part.bits == vote.bits)
+            || stored.is_some_and(|own| own.bits == vote.bits);
         if !same {
             cx.lost_record("a vote");
         }
@@ -441,7 +502,8 @@ pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
     let is_deleted = if planted(Bug::RetireForDeletedRecord) {
         mine.is_none() && applied.open_epoch <= stored::pruned(cx.reader)
     } else {
-        // A record that is here now says nothing of an older one, because a deleted batch can come back and be signed anew.
+        // A record that is here now says nothing of an older one, because a deleted batch can come
+        // back and be signed anew.
         stored::was_applied_deleted(cx.reader, applied.open_epoch)
     };
     if !is_deleted && mine.is_none_or(|mine| !applied.bits.is_subset(&mine.bits)) {
@@ -449,12 +511,17 @@ pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
     }
 }
 
-/// Stores an applied record of a batch that is not live, for receipts: the larger one if two come. Returns whether it did.
+/// Stores an applied record of a batch that is not live, for receipts: the larger one if two come.
+/// Returns whether it did.
 pub(super) fn keep_applied(cx: &mut Cx<'_>, applied: &Applied) -> bool {
     let known = stored::applied_by(cx.reader, &applied.header, applied.replica);
     let is_new = known.is_none_or(|known| extends(applied, &known));
     if is_new {
-        cx.write(stored::put(Column::Applied, stored::applied_key(&applied.header, applied.replica), applied));
+        cx.write(stored::put(
+            Column::Applied,
+            stored::applied_key(&applied.header, applied.replica),
+            applied,
+        ));
         cx.event(Event::LateRecord);
     }
     is_new
@@ -471,21 +538,26 @@ fn count_bits(state: &BatchState, quorum: usize) -> Bitmap {
     let count = state.count();
     let enough = state.votes.len() >= quorum;
     if planted(Bug::AndInsteadOfCount) {
-        Bitmap::from_fn(count, |index| enough && state.votes.values().all(|part| part.bits.get(index)))
+        Bitmap::from_fn(count, |index| {
+            enough && state.votes.values().all(|part| part.bits.get(index))
+        })
     } else if planted(Bug::CountVotesPerBatch) {
-        Bitmap::from_fn(count, |index| enough && state.votes.values().any(|part| part.bits.get(index)))
+        Bitmap::from_fn(count, |index| {
+            enough && state.votes.values().any(|part| part.bits.get(index))
+        })
     } else {
         Bitmap::at_least(count, quorum, state.votes.values().map(|part| &part.bits))
     }
 }
 
-/// Whether an applied record names all that `before` does, and more. Any other one is ignored: what it lacks was signed, and may have made
-/// payments final.
+/// Whether an applied record names all that `before` does, and more. Any other one is ignored: what
+/// it lacks was signed, and may have made payments final.
 fn extends(applied: &Applied, before: &Applied) -> bool {
     before.bits.is_subset(&applied.bits) && applied.bits != before.bits
 }
 
-/// The epoch in whose cut a final payment must be: the largest open epoch among the q smallest. A receipt is made of those records.
+/// The epoch in whose cut a final payment must be: the largest open epoch among the q smallest. A
+/// receipt is made of those records.
 fn final_epoch<'a>(records: impl Iterator<Item = &'a Applied>, index: u16, quorum: usize) -> Epoch {
     let mut epochs: SmallVec<[Epoch; 9]> =
         records.filter(|record| record.bits.get(index)).map(|r| r.open_epoch).collect();

@@ -1,7 +1,9 @@
-//! Under load, a gateway of a triad asks one voter alone, and tells the other replica the outcome (protocol.md 3.4).
+//! Under load, a gateway of a triad asks one voter alone, and tells the other replica the outcome
+//! (protocol.md 3.4).
 //!
-//! The second vote would add nothing to the quorum, and cost a sync, two signatures and a message. The name is that of Moraru et al., "There
-//! Is More Consensus in Egalitarian Parliaments", SOSP 2013.
+//! The second vote would add nothing to the quorum, and cost a sync, two signatures and a message.
+//! The name is that of Moraru et al., "There Is More Consensus in Egalitarian Parliaments",
+//! SOSP 2013.
 
 use super::{BatchState, Certify};
 use crate::context::{Cx, Identity, Timer};
@@ -25,7 +27,8 @@ pub(crate) enum Spared {
 }
 
 impl BatchState {
-    /// Whether a batch of a triad is final without this replica. Then it signs nothing for it, unless the gateway asks.
+    /// Whether a batch of a triad is final without this replica. Then it signs nothing for it,
+    /// unless the gateway asks.
     pub(crate) fn is_final_without_us(&self, id: &Identity) -> bool {
         !self.voted && id.is_pair_enough() && self.finals.is_full()
     }
@@ -36,10 +39,15 @@ impl Certify {
     pub(super) fn ask_voters(&mut self, cx: &mut Cx<'_>, digest: Digest, opening: Message) {
         let Some(state) = self.batches.get_mut(&digest) else { return };
         // A lone payment takes the faster of both answers.
-        let is_thrifty =
-            cx.id.is_pair_enough() && state.count() > 1 && !state.batch.header.number.0.is_multiple_of(PROBE_EVERY);
+        let is_thrifty = cx.id.is_pair_enough()
+            && state.count() > 1
+            && !state.batch.header.number.0.is_multiple_of(PROBE_EVERY);
         let voter = self.fastest.filter(|_| is_thrifty);
-        let other = cx.id.committee.indices().find(|replica| *replica != cx.me().replica && Some(*replica) != voter);
+        let other = cx
+            .id
+            .committee
+            .indices()
+            .find(|replica| *replica != cx.me().replica && Some(*replica) != voter);
         let (Some(voter), Some(other)) = (voter, other) else { return cx.broadcast(opening) };
         cx.send(cx.id.peer(voter), opening);
         let wait = self.answer_us.saturating_mul(2).saturating_add(GRACE_US);
@@ -66,9 +74,12 @@ impl Certify {
         }
     }
 
-    /// Once a batch of ours is final, the spared replica gets it. The proof goes first, so that the batch gets no vote.
+    /// Once a batch of ours is final, the spared replica gets it. The proof goes first, so that the
+    /// batch gets no vote.
     pub(super) fn tell_spared(&mut self, cx: &mut Cx<'_>, digest: Digest) {
-        let Some(state) = self.batches.get(&digest).filter(|state| state.finals.is_full()) else { return };
+        let Some(state) = self.batches.get(&digest).filter(|state| state.finals.is_full()) else {
+            return;
+        };
         let Some(Spared::Until(other, due)) = state.spared else { return };
         let (to, me) = (cx.id.peer(other), cx.me().replica);
         // Our own applied record has gone to all.
@@ -87,11 +98,17 @@ impl Certify {
         }
     }
 
-    /// A replica that has been told signs only if it lacks a part of the proof. Our applied record completes its receipts.
+    /// A replica that has been told signs only if it lacks a part of the proof. Our applied record
+    /// completes its receipts.
     pub(super) fn answer_told(&self, cx: &mut Cx<'_>, applied: &Applied) {
-        let state = self.batches.get(&applied.header).filter(|s| s.spared == Some(Spared::Told(applied.replica)));
+        let state = self
+            .batches
+            .get(&applied.header)
+            .filter(|s| s.spared == Some(Spared::Told(applied.replica)));
         let is_first = |state: &&BatchState| !state.applied.contains_key(&applied.replica);
-        if let Some(own) = state.filter(is_first).and_then(|state| state.applied.get(&cx.me().replica)) {
+        if let Some(own) =
+            state.filter(is_first).and_then(|state| state.applied.get(&cx.me().replica))
+        {
             cx.send(cx.id.peer(applied.replica), Message::Applied(Box::new(own.clone())));
         }
     }

@@ -18,7 +18,8 @@ use smt_types::vote::{Vote, VotePart};
 use smt_types::{Address, Amount, Bitmap, Bounded, Digest, ReplicaIndex, Seq, Signature};
 
 impl Certify {
-    /// A gateway's batch: take it in and answer it. `first`: the gateway's own vote. Returns whether the cut may go on.
+    /// A gateway's batch: take it in and answer it. `first`: the gateway's own vote. Returns
+    /// whether the cut may go on.
     pub(crate) fn on_batch(
         &mut self,
         cx: &mut Cx<'_>,
@@ -40,7 +41,8 @@ impl Certify {
         }
         let is_used = known.is_some() || cx.is_number_deleted(number.0, number.1);
         if !is_used && gateway == cx.me() {
-            // From here on this replica does not vote. But it must execute cuts that hold this batch.
+            // From here on this replica does not vote. But it must execute cuts that hold this
+            // batch.
             cx.lost_record("a batch");
         }
         let refusal = if live.is_some() {
@@ -56,7 +58,8 @@ impl Certify {
             self.merge_early(cx, fetcher.take_early(&digest));
             return true;
         }
-        if is_used && (live != Some(false) || known != Some(digest)) && !planted(Bug::RecomputeVote) {
+        if is_used && (live != Some(false) || known != Some(digest)) && !planted(Bug::RecomputeVote)
+        {
             cx.ignore(Ignored::Known);
             if let Some(first) = first {
                 // The batch had come from somebody else, without it.
@@ -77,7 +80,8 @@ impl Certify {
             cx.ignore(reason);
             return false;
         }
-        // A batch that comes from somebody else, because we asked for it, is answered all the same: its gateway may still wait for this vote.
+        // A batch that comes from somebody else, because we asked for it, is answered all the same:
+        // its gateway may still wait for this vote.
         let may_vote = payments.are_verified && cx.is_working();
         if live.is_none() {
             self.take_in(cx, batch, payments, digest, Place::Window);
@@ -87,7 +91,10 @@ impl Certify {
             self.merge_vote(cx, first);
         }
         let early = fetcher.take_early(&digest);
-        if known.is_none() && cx.id.is_pair_enough() && early.is_final(count, cx.id.committee.quorum()) {
+        if known.is_none()
+            && cx.id.is_pair_enough()
+            && early.is_final(count, cx.id.committee.quorum())
+        {
             // Nobody waits for this replica's vote (protocol.md 3.4).
             fetcher.drop_hint(&digest);
             cx.clocks.merge_within(cx.now, Limit::Merge, Stamp::new(lamport, dense));
@@ -112,13 +119,22 @@ impl Certify {
         self.settle(cx);
     }
 
-    /// Why a batch that is not live gets no place in the window. `is_used`: its number has been answered. `is_wanted`: its gateway has sent it,
-    /// or the cut names it.
-    fn why_no_place(&self, cx: &Cx<'_>, batch: &Batch, is_used: bool, is_wanted: bool) -> Option<Ignored> {
+    /// Why a batch that is not live gets no place in the window. `is_used`: its number has been
+    /// answered. `is_wanted`: its gateway has sent it, or the cut names it.
+    fn why_no_place(
+        &self,
+        cx: &Cx<'_>,
+        batch: &Batch,
+        is_used: bool,
+        is_wanted: bool,
+    ) -> Option<Ignored> {
         if is_used && !planted(Bug::RecomputeVote) {
             Some(Ignored::Known)
-        } else if !is_wanted && !self.names_open(cx, batch, &Bitmap::from_fn(batch.header.count, |_| true)) {
-            // Otherwise a liar could fill an honest gateway's places with old batches that this replica has missed.
+        } else if !is_wanted
+            && !self.names_open(cx, batch, &Bitmap::from_fn(batch.header.count, |_| true))
+        {
+            // Otherwise a liar could fill an honest gateway's places with old batches that this
+            // replica has missed.
             Some(Ignored::Decided)
         } else if self.is_overloaded(cx, batch.header.gateway) {
             Some(Ignored::Full)
@@ -127,12 +143,23 @@ impl Certify {
         }
     }
 
-    /// Whether a batch without a place must come in as a guest. What only a report or a proposal names needs a certificate first, because a
-    /// liar can name any number of batches.
-    fn is_needed(&self, cx: &Cx<'_>, fetcher: &Fetcher, batch: &Batch, digest: &Digest, need: Need) -> bool {
-        let is_certified =
-            || fetcher.early_certificate(digest).is_some_and(|votes| self.certifies_open(cx, batch, votes));
-        need == Need::Decided || ((need == Need::Claimed || planted(Bug::TakeEveryCertifiedBatch)) && is_certified())
+    /// Whether a batch without a place must come in as a guest. What only a report or a proposal
+    /// names needs a certificate first, because a liar can name any number of batches.
+    fn is_needed(
+        &self,
+        cx: &Cx<'_>,
+        fetcher: &Fetcher,
+        batch: &Batch,
+        digest: &Digest,
+        need: Need,
+    ) -> bool {
+        let is_certified = || {
+            fetcher
+                .early_certificate(digest)
+                .is_some_and(|votes| self.certifies_open(cx, batch, votes))
+        };
+        need == Need::Decided
+            || ((need == Need::Claimed || planted(Bug::TakeEveryCertifiedBatch)) && is_certified())
     }
 
     /// Makes a batch live. Nothing is decided here.
@@ -156,7 +183,8 @@ impl Certify {
         let mut contested = Vec::new();
         for index in 0..state.count() {
             let Some((_, id, slot)) = state.item(index) else { continue };
-            // A payment applied through another batch, or in a cut, counts as applied in this one too.
+            // A payment applied through another batch, or in a cut, counts as applied in this one
+            // too.
             let passed = slot.seq < cx.ledger.cut_seq(&slot.payer);
             let joined = if passed { self.index.joined(cx.reader, &id) } else { None };
             if passed {
@@ -167,7 +195,8 @@ impl Certify {
                 entry.lock = Some(locked.payment.id());
             }
             entry.add_position((id, digest, index));
-            if entry.is_contested() || (!self.rivals.is_empty() && self.rivals.contains_key(&slot)) {
+            if entry.is_contested() || (!self.rivals.is_empty() && self.rivals.contains_key(&slot))
+            {
                 contested.push(slot);
             }
             if let Some((_, _, epoch)) = joined.filter(|(batch, _, _)| *batch == digest) {
@@ -193,7 +222,8 @@ impl Certify {
     /// Whether a gateway has used up its share of the window.
     pub(crate) fn is_overloaded(&self, cx: &Cx<'_>, gateway: ReplicaIndex) -> bool {
         let load = self.load.get(&gateway).copied().unwrap_or_default();
-        load.batches >= cx.id.gateway_batches() || load.payments >= cx.id.share_of(cx.id.params.window_payments)
+        load.batches >= cx.id.gateway_batches()
+            || load.payments >= cx.id.share_of(cx.id.params.window_payments)
     }
 
     /// Stores a batch under its number. Of several with one number, that is the one voted on.
@@ -204,7 +234,11 @@ impl Certify {
 
     fn store_number(&self, cx: &mut Cx<'_>, digest: &Digest) {
         let Some(state) = self.batches.get(digest) else { return };
-        let key = stored::number_key(cx.id.committee.since(), state.batch.header.gateway, state.batch.header.number);
+        let key = stored::number_key(
+            cx.id.committee.since(),
+            state.batch.header.gateway,
+            state.batch.header.number,
+        );
         cx.write(stored::put(Column::Number, key, digest));
     }
 
@@ -240,7 +274,8 @@ impl Certify {
         if !planted(Bug::SkipVoteSync) {
             cx.sync();
         }
-        let part = VotePart { replica: vote.replica, bits: vote.bits.clone(), signature: vote.signature };
+        let part =
+            VotePart { replica: vote.replica, bits: vote.bits.clone(), signature: vote.signature };
         if let Some(state) = self.batches.get_mut(&digest) {
             state.voted = true;
             state.votes.insert(vote.replica, part);
@@ -252,7 +287,8 @@ impl Certify {
         self.recount(cx, digest);
     }
 
-    /// Which payments of a batch this replica accepts now, and advice for the others. Depends on the state alone.
+    /// Which payments of a batch this replica accepts now, and advice for the others. Depends on
+    /// the state alone.
     fn judge(&self, cx: &Cx<'_>, digest: &Digest) -> (Bitmap, Vec<(u16, VoteRefusal)>) {
         let Some(state) = self.batches.get(digest) else { return (Bitmap::zeros(0), Vec::new()) };
         let mut bits = Bitmap::zeros(state.count());
@@ -268,12 +304,18 @@ impl Certify {
                 (live.next_seq, live.balance)
             });
             let entry = self.slots.get(&slot);
-            let other_lock = entry.and_then(|e| e.lock).filter(|lock| *lock != id && !planted(Bug::IgnoreLock));
-            let in_the_way = || {
-                let other = self.payment_at(cx.reader, &slot, |other| *other != id);
-                Some(other.map_or(VoteRefusal::Frozen, |payment| VoteRefusal::Locked(Box::new(payment))))
-            };
-            let refusal = if slot.payer.shard(network.level) != cx.me().shard || payment.payment.network != network.id {
+            let other_lock =
+                entry.and_then(|e| e.lock).filter(|lock| *lock != id && !planted(Bug::IgnoreLock));
+            let in_the_way =
+                || {
+                    let other = self.payment_at(cx.reader, &slot, |other| *other != id);
+                    Some(other.map_or(VoteRefusal::Frozen, |payment| {
+                        VoteRefusal::Locked(Box::new(payment))
+                    }))
+                };
+            let refusal = if slot.payer.shard(network.level) != cx.me().shard
+                || payment.payment.network != network.id
+            {
                 Some(VoteRefusal::Frozen)
             } else if entry.is_some_and(|e| e.void) {
                 Some(VoteRefusal::SeqPassed(next))
@@ -292,7 +334,8 @@ impl Certify {
             } else if payment.payment.check_form(&slot.payer).is_err() {
                 Some(VoteRefusal::Frozen)
             } else {
-                match (left.after_paying(payment.payment.amount, network.limits.fee()), next.next()) {
+                match (left.after_paying(payment.payment.amount, network.limits.fee()), next.next())
+                {
                     (Some(rest), Some(after)) => {
                         runs.insert(slot.payer, (after, rest));
                         bits.set(index);
@@ -306,8 +349,14 @@ impl Certify {
         (bits, advice)
     }
 
-    /// Batches whose certificates explain the bits refused as certified, but for payments that `to` is known to have applied.
-    fn certificates_for(&self, digest: &Digest, advice: &[(u16, VoteRefusal)], to: NodeId) -> Vec<Digest> {
+    /// Batches whose certificates explain the bits refused as certified, but for payments that `to`
+    /// is known to have applied.
+    fn certificates_for(
+        &self,
+        digest: &Digest,
+        advice: &[(u16, VoteRefusal)],
+        to: NodeId,
+    ) -> Vec<Digest> {
         let Some(state) = self.batches.get(digest) else { return Vec::new() };
         let mut found: Vec<Digest> = advice
             .iter()
@@ -315,7 +364,8 @@ impl Certify {
             .filter_map(|(index, _)| state.item(*index))
             .filter_map(|(_, id, slot)| self.certified_position(&slot, &id))
             .filter(|(digest, index)| {
-                let applied = self.batches.get(digest).and_then(|state| state.applied.get(&to.replica));
+                let applied =
+                    self.batches.get(digest).and_then(|state| state.applied.get(&to.replica));
                 applied.is_none_or(|record| !record.bits.get(*index))
             })
             .map(|(digest, _)| digest)
@@ -346,10 +396,16 @@ impl Certify {
         }
         let Some((_, Some(vote))) = stored::batch(cx.reader, digest) else { return };
         let advice = match self.batches.contains_key(digest) {
-            true => self.judge(cx, digest).1.into_iter().filter(|(index, _)| !vote.bits.get(*index)).collect(),
+            true => self
+                .judge(cx, digest)
+                .1
+                .into_iter()
+                .filter(|(index, _)| !vote.bits.get(*index))
+                .collect(),
             false => Vec::new(),
         };
-        // Not at once: two batches with one payment, each the reason why the other was refused, would be answered with one another for ever.
+        // Not at once: two batches with one payment, each the reason why the other was refused,
+        // would be answered with one another for ever.
         let again = cx.wait_us(Wait::Answer);
         let due = self.batches.get_mut(digest).is_some_and(|state| {
             let due = cx.now >= state.reasons_at.saturating_add(again);
@@ -367,17 +423,22 @@ impl Certify {
             None => stored::batch(cx.reader, &other).map(|(batch, _)| batch),
         };
         if let Some(first) = stored {
-            let signed = |b: &Batch| SignedBatchHeader { header: b.header.clone(), signature: b.signature };
+            let signed =
+                |b: &Batch| SignedBatchHeader { header: b.header.clone(), signature: b.signature };
             let pair = Box::new([signed(&first), signed(batch)]);
             cx.record_misbehaviour(Evidence::Batches(pair), batch.header.gateway);
         }
     }
 }
 
-/// Whether a batch has two payments at one slot. No honest gateway makes such a batch, and the work for a slot grows with its payments.
+/// Whether a batch has two payments at one slot. No honest gateway makes such a batch, and the work
+/// for a slot grows with its payments.
 fn repeats_a_slot(batch: &Batch) -> bool {
-    let mut slots: Vec<_> =
-        batch.payments.iter().map(|signed| (signed.payment.seq, signed.payment.payer.as_bytes())).collect();
+    let mut slots: Vec<_> = batch
+        .payments
+        .iter()
+        .map(|signed| (signed.payment.seq, signed.payment.payer.as_bytes()))
+        .collect();
     slots.sort_unstable();
     !smt_types::codec::ascends(&slots, |slot| *slot)
 }

@@ -1,5 +1,6 @@
-//! Agreement on the value of a cut: proposal and two phases (protocol.md 4.2, 4.3). [`super::vote_keeper`] says which votes and views
-//! allow what; here values are judged, and records signed, stored and sent.
+//! Agreement on the value of a cut: proposal and two phases (protocol.md 4.2, 4.3).
+//! [`super::vote_keeper`] says which votes and views allow what; here values are judged, and
+//! records signed, stored and sent.
 
 use super::EpochState;
 use super::value::{Held, check};
@@ -22,15 +23,17 @@ use smt_types::{Bounded, CutValue, Digest, LogHead, ReplicaIndex, Signature, Vie
 /// How long a proposer waits for more than q reports, microseconds.
 const REPORT_GRACE_US: u64 = 10_000;
 
-/// The same while missing reports could complete a quorum for something that its own report asks for.
+/// The same while missing reports could complete a quorum for something that its own report asks
+/// for.
 const QUORUM_GRACE_US: u64 = 2_000_000;
 
 /// A replica counts as up if it has reported within this time before the last epoch, microseconds.
 const UP_US: u64 = 5_000_000;
 
 impl EpochState {
-    /// Whether the proposer's report asks for something that takes q reports, and those still missing could complete them: another
-    /// sequencer, a reconfiguration, or a void slot. Liars may be the fastest, so the first q reports must not decide that.
+    /// Whether the proposer's report asks for something that takes q reports, and those still
+    /// missing could complete them: another sequencer, a reconfiguration, or a void slot. Liars may
+    /// be the fastest, so the first q reports must not decide that.
     fn awaits_quorum(&self, cx: &Cx<'_>, backed: &[&Report], log: &LogHead) -> bool {
         let Some(own) = self.reports.get(&cx.me().replica) else { return false };
         let committee = &cx.id.committee;
@@ -39,7 +42,9 @@ impl EpochState {
                 .reported_at
                 .get(&replica)
                 .filter(|_| Some(replica) != self.left_out(cx.id) && replica != cx.me().replica);
-            reported_at.is_some_and(|at| cx.now.saturating_sub(*at) <= UP_US.saturating_add(cx.id.params.epoch_us))
+            reported_at.is_some_and(|at| {
+                cx.now.saturating_sub(*at) <= UP_US.saturating_add(cx.id.params.epoch_us)
+            })
         };
         let awaits = |agrees: &dyn Fn(&Report) -> bool, unlikely: Option<ReplicaIndex>| {
             let may_agree = |replica: &ReplicaIndex| match self.reports.get(replica) {
@@ -49,14 +54,21 @@ impl EpochState {
             backed.iter().filter(|report| agrees(report)).count() < committee.quorum()
                 && committee.indices().filter(may_agree).count() >= committee.quorum()
         };
-        // A sequencer that has just died must not hold up the cut. It is the last to suspect itself anyway.
-        let sequencer = Some(log.sequencer).filter(|_| self.announced.is_none() && log.patience < PATIENCE_MAX);
+        // A sequencer that has just died must not hold up the cut. It is the last to suspect itself
+        // anyway.
+        let sequencer =
+            Some(log.sequencer).filter(|_| self.announced.is_none() && log.patience < PATIENCE_MAX);
         let lists_all = |report: &Report| own.contested.iter().all(|slot| report.lists(slot));
         (own.doubt && awaits(&|report| report.doubt, sequencer))
             || (!own.contested.is_empty() && awaits(&lists_all, None))
             || own.approvals.iter().any(|approval| {
                 let left_out = approval.left_out(committee);
-                awaits(&|report| Some(report.replica) != left_out && report.approvals.contains(approval), left_out)
+                awaits(
+                    &|report| {
+                        Some(report.replica) != left_out && report.approvals.contains(approval)
+                    },
+                    left_out,
+                )
             })
     }
 }
@@ -88,7 +100,8 @@ impl Parts {
         {
             return;
         }
-        let view_changes = self.epoch.keeper.changes(view, |value| self.epoch.values.contains_key(value));
+        let view_changes =
+            self.epoch.keeper.changes(view, |value| self.epoch.values.contains_key(value));
         let (value, reports) = match self.epoch.keeper.opening(view, &view_changes) {
             None => return,
             Some(Opening::Bound(prepared)) => {
@@ -121,7 +134,8 @@ impl Parts {
         self.epoch.proposals.insert(view, proposal);
     }
 
-    /// A new value, with the reports it is the union of. More than q are welcome: each puts more payments into this cut.
+    /// A new value, with the reports it is the union of. More than q are welcome: each puts more
+    /// payments into this cut.
     fn own_value(&mut self, cx: &mut Cx<'_>) -> Option<(CutValue, Vec<Report>)> {
         let Parts { certify, epoch, links, order, .. } = self;
         let quorum = cx.id.committee.quorum();
@@ -129,12 +143,20 @@ impl Parts {
             return None;
         }
         let held = Held { certify, order };
-        let backed: Vec<&Report> = epoch.reports.values().filter(|report| held.backs(cx, report)).collect();
-        let all = backed.len().saturating_add(usize::from(epoch.left_out(cx.id).is_some())) >= cx.id.committee.size();
-        let awaits = epoch.awaits_quorum(cx, &backed, order.log.cut()) && !planted(Bug::FirstQuorumDecides);
-        // Credits that this replica has missed can be fetched in a round trip, and would otherwise wait for the next cut.
+        let backed: Vec<&Report> =
+            epoch.reports.values().filter(|report| held.backs(cx, report)).collect();
+        let all = backed.len().saturating_add(usize::from(epoch.left_out(cx.id).is_some()))
+            >= cx.id.committee.size();
+        let awaits =
+            epoch.awaits_quorum(cx, &backed, order.log.cut()) && !planted(Bug::FirstQuorumDecides);
+        // Credits that this replica has missed can be fetched in a round trip, and would otherwise
+        // wait for the next cut.
         let lacks_credits = links.lacks_reported(cx, &backed);
-        let fetching = if lacks_credits { cx.wait_us(Wait::Answer).saturating_add(cx.id.params.ask_us / 4) } else { 0 };
+        let fetching = if lacks_credits {
+            cx.wait_us(Wait::Answer).saturating_add(cx.id.params.ask_us / 4)
+        } else {
+            0
+        };
         let grace = if awaits { QUORUM_GRACE_US } else { REPORT_GRACE_US.max(fetching) };
         let waited = cx.now.saturating_sub(epoch.last_report_at) >= grace;
         if backed.len() < quorum || ((!all || lacks_credits) && !waited) {
@@ -150,9 +172,11 @@ impl Parts {
         let (own, others): (Vec<&Report>, Vec<&Report>) =
             backed.into_iter().partition(|report| report.replica == cx.me().replica);
         let reports: Vec<Report> = own.into_iter().chain(others).cloned().collect();
-        let Some((mut value, chosen)) = epoch.best_value(cx, certify, links, &order.log, &reports) else {
-            if let Some(Err(error)) =
-                epoch.value_of(cx, certify, &order.log, &reports).map(|value| check(cx, certify, links, &value))
+        let Some((mut value, chosen)) = epoch.best_value(cx, certify, links, &order.log, &reports)
+        else {
+            if let Some(Err(error)) = epoch
+                .value_of(cx, certify, &order.log, &reports)
+                .map(|value| check(cx, certify, links, &value))
             {
                 epoch.note_fork(cx, &error);
             }
@@ -165,7 +189,8 @@ impl Parts {
             .filter_map(|point| links.stamp(cx, point))
             .fold(causes, Stamp::join)
             .join(cx.clocks.least_next_cut(cx.now));
-        Stamp { lamport: value.lamport, dense: value.dense } = cx.clocks.stamp_above(cx.now, causes)?;
+        Stamp { lamport: value.lamport, dense: value.dense } =
+            cx.clocks.stamp_above(cx.now, causes)?;
         Some((value, chosen))
     }
 
@@ -177,9 +202,14 @@ impl Parts {
         let keeper = &self.epoch.keeper;
         let right = proposal.replica == self.epoch.proposer(cx.id, proposal.view);
         let near = proposal.view >= keeper.view() && keeper.is_near(proposal.view);
-        // The proposer's signature does not cover the reports and view changes in a proposal. Anybody else who passes it on could leave some out,
-        // and such a copy must not replace the whole one.
-        if !right || !near || proposal.replica == cx.me().replica || proposal.replica != from.replica {
+        // The proposer's signature does not cover the reports and view changes in a proposal.
+        // Anybody else who passes it on could leave some out, and such a copy must not replace the
+        // whole one.
+        if !right
+            || !near
+            || proposal.replica == cx.me().replica
+            || proposal.replica != from.replica
+        {
             cx.ignore(Ignored::OtherView);
             return;
         }
@@ -205,7 +235,8 @@ impl Parts {
         self.poll_epoch(cx);
     }
 
-    /// Prepares the proposal of the current view if it is valid and everything it names is held here.
+    /// Prepares the proposal of the current view if it is valid and everything it names is held
+    /// here.
     fn try_prepare(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
         let (number, view) = (epoch.current(), epoch.keeper.view());
@@ -214,7 +245,8 @@ impl Parts {
         }
         let voted = epoch.keeper.has_cast(view, Phase::Prepare);
         let Some(proposal) = epoch.proposals.get(&view).filter(|_| !voted) else { return };
-        // Every message of a payment leads here. While something is missing that costs one look-up; the rest is computed when all is here.
+        // Every message of a payment leads here. While something is missing that costs one look-up;
+        // the rest is computed when all is here.
         if let Some((of, lacking)) = &epoch.lacking
             && *of == view
             && !certify.holds_entry(lacking)
@@ -226,16 +258,21 @@ impl Parts {
         }
         let lacking = proposal.value.bits.iter().find(|entry| !certify.holds_entry(entry));
         epoch.lacking = lacking.map(|entry| (view, entry.clone()));
-        // What is vouched for must not depend on this replica's own header, because a source could give each replica another one.
+        // What is vouched for must not depend on this replica's own header, because a source could
+        // give each replica another one.
         let stamp = Stamp::new(proposal.value.lamport, proposal.value.dense);
         let has_credits = |point| match epoch.vouches(cx.id, proposal, point) {
             true => links.has_fetched(point),
-            false => links.holds(point) && links.stamp(cx, point).is_none_or(|header| stamp.is_above(header)),
+            false => {
+                links.holds(point)
+                    && links.stamp(cx, point).is_none_or(|header| stamp.is_above(header))
+            }
         };
         if epoch.lacking.is_some()
             || !proposal.value.consumed.iter().all(has_credits)
             || !links.keeps_within_supply(cx, epoch.header.supply, &proposal.value)
-            // Also one that is proposed again, without reports. All that is held here is stored before the vote leaves.
+            // Also one that is proposed again, without reports. All that is held here is stored
+            // before the vote leaves.
             || order.log.missing(proposal.value.log.end).is_some()
             || !epoch.is_valid(cx, Held { certify, order }, proposal)
         {
@@ -246,7 +283,8 @@ impl Parts {
             epoch.note_fork(cx, &error);
             return;
         }
-        // The value may have to be proposed again. Who then holds other entries takes these only with the proof that they are fixed.
+        // The value may have to be proposed again. Who then holds other entries takes these only
+        // with the proof that they are fixed.
         if proposal.value.log.end != order.log.cut().end && !planted(Bug::PrepareWithoutProof) {
             order.store_proof(cx);
         }
@@ -277,7 +315,8 @@ impl Parts {
     pub(crate) fn on_cut_vote(&mut self, cx: &mut Cx<'_>, from: NodeId, vote: CutVote) {
         if vote.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
-            let is_missing = stored::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase).is_none();
+            let is_missing =
+                stored::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase).is_none();
             if is_missing && !stored::was_deleted(cx.reader, vote.epoch) {
                 cx.lost_record("a cut vote");
             }
@@ -312,13 +351,20 @@ impl Parts {
         let Some(content) = self.epoch.values.get(&value) else { return };
         let prepared = self.epoch.keeper.prepare(certificate.clone());
         if prepared.is_highest {
-            cx.write(stored::put(Column::Prepared, stored::epoch_key(epoch), &(content, &certificate)));
+            cx.write(stored::put(
+                Column::Prepared,
+                stored::epoch_key(epoch),
+                &(content, &certificate),
+            ));
             cx.sync();
         }
         if prepared.has_moved {
             self.epoch.begin_view(cx);
         }
-        if prepared.may_commit && cx.is_voting() && stored::cut_vote(cx.reader, epoch, view, Phase::Commit).is_none() {
+        if prepared.may_commit
+            && cx.is_voting()
+            && stored::cut_vote(cx.reader, epoch, view, Phase::Commit).is_none()
+        {
             self.cast(cx, view, Phase::Commit, value);
         }
     }

@@ -1,4 +1,5 @@
-//! New keys for a seat, new rules and new budgets: one cut announces them, and they hold after the next (protocol.md 10).
+//! New keys for a seat, new rules and new budgets: one cut announces them, and they hold after the
+//! next (protocol.md 10).
 
 use super::EpochState;
 use crate::context::{Cx, Identity, Timer};
@@ -13,16 +14,19 @@ use smt_types::hierarchy::round_us;
 use smt_types::message::{Message, NodeId};
 use smt_types::report::Report;
 use smt_types::{
-    Bounded, Canonical, Committee, Epoch, HandOver, Reconfiguration, ReplicaIndex, Rules, Succession, View,
+    Bounded, Canonical, Committee, Epoch, HandOver, Reconfiguration, ReplicaIndex, Rules,
+    Succession, View,
 };
 
 /// How far the cut after a closing one may lift its stamp above the wall clock, microseconds.
 const LIFT_US: u64 = 1_000_000;
 
 impl EpochState {
-    // --- approvals ------------------------------------------------------------------------------------------------
+    // ---
+    // approvals ------------------------------------------------------------------------------------------------
 
-    /// Whether a reconfiguration can be announced now: none is under way, and this one has not been made.
+    /// Whether a reconfiguration can be announced now: none is under way, and this one has not been
+    /// made.
     fn applies(&self, cx: &Cx<'_>, approval: &Reconfiguration) -> bool {
         if self.announced.is_some() && !planted(Bug::AnnounceTwice) {
             return false;
@@ -43,7 +47,8 @@ impl EpochState {
         approvals
     }
 
-    /// What the cut that joins `reports` announces: the smallest reconfiguration that q of them approve.
+    /// What the cut that joins `reports` announces: the smallest reconfiguration that q of them
+    /// approve.
     pub(super) fn announcement<'a>(
         &self,
         cx: &Cx<'_>,
@@ -52,7 +57,9 @@ impl EpochState {
         let id = cx.id;
         let has_quorum = |approval: &&Reconfiguration| {
             let left_out = approval.left_out(&id.committee);
-            let approves = |report: &&Report| Some(report.replica) != left_out && report.approvals.contains(approval);
+            let approves = |report: &&Report| {
+                Some(report.replica) != left_out && report.approvals.contains(approval)
+            };
             reports.clone().filter(approves).count() >= id.committee.quorum()
         };
         let named = reports.clone().flat_map(|report| report.approvals.iter());
@@ -60,7 +67,8 @@ impl EpochState {
         passed.min_by_key(|approval| approval.to_bytes()).cloned()
     }
 
-    // --- the epoch after an announcement --------------------------------------------------------------------------
+    // --- the epoch after an
+    // announcement --------------------------------------------------------------------------
 
     /// The seat that is being replaced, from the announcement until the next committee takes over.
     pub(super) fn replaced(&self) -> Option<ReplicaIndex> {
@@ -69,7 +77,11 @@ impl EpochState {
 
     /// The seat of which nothing counts in this epoch.
     pub(super) fn left_out(&self, id: &Identity) -> Option<ReplicaIndex> {
-        if planted(Bug::LeaveOutOfNine) { self.replaced() } else { self.announced.as_ref()?.left_out(&id.committee) }
+        if planted(Bug::LeaveOutOfNine) {
+            self.replaced()
+        } else {
+            self.announced.as_ref()?.left_out(&id.committee)
+        }
     }
 
     /// Whether this replica's committee has made its last cut.
@@ -77,14 +89,16 @@ impl EpochState {
         self.header.next != id.committee.element()
     }
 
-    /// The proposer of a view of this epoch. A seat that is being replaced gives its turn to the next one.
+    /// The proposer of a view of this epoch. A seat that is being replaced gives its turn to the
+    /// next one.
     pub(super) fn proposer(&self, id: &Identity, view: View) -> ReplicaIndex {
         let usual = id.committee.proposer(self.current(), view);
         let next = || id.committee.proposer(self.current(), View(view.0.saturating_add(1)));
         if Some(usual) == self.replaced() { next() } else { usual }
     }
 
-    /// Whether a report can join this epoch's cut. After an announcement all suspect the sequencer, so that no entry is final beyond that cut.
+    /// Whether a report can join this epoch's cut. After an announcement all suspect the sequencer,
+    /// so that no entry is final beyond that cut.
     pub(super) fn admits(&self, id: &Identity, report: &Report) -> bool {
         let fits_log = report.doubt || self.announced.is_none();
         fits_log && (Some(report.replica) != self.left_out(id) || planted(Bug::JoinForgetfulReport))
@@ -93,13 +107,20 @@ impl EpochState {
     /// Whether a message has a vote or a view change for this epoch of the seat that is left out.
     pub(crate) fn rests_on_left_out(&self, id: &Identity, message: &Message) -> bool {
         let (Some(seat), epoch) = (self.left_out(id), self.current()) else { return false };
-        let in_quorum = |quorum: &PhaseCertificate| quorum.votes.iter().any(|(voter, _)| *voter == seat);
-        let in_change = |change: &ViewChange| change.replica == seat || change.prepared.as_ref().is_some_and(in_quorum);
+        let in_quorum =
+            |quorum: &PhaseCertificate| quorum.votes.iter().any(|(voter, _)| *voter == seat);
+        let in_change = |change: &ViewChange| {
+            change.replica == seat || change.prepared.as_ref().is_some_and(in_quorum)
+        };
         match message {
             Message::CutVote(vote) => vote.epoch == epoch && vote.replica == seat,
             Message::ViewChange(change, _) => change.epoch == epoch && in_change(change),
-            Message::Proposal(proposal) => proposal.epoch == epoch && proposal.view_changes.iter().any(in_change),
-            Message::Decision(decision) => decision.value.epoch == epoch && in_quorum(&decision.commits),
+            Message::Proposal(proposal) => {
+                proposal.epoch == epoch && proposal.view_changes.iter().any(in_change)
+            }
+            Message::Decision(decision) => {
+                decision.value.epoch == epoch && in_quorum(&decision.commits)
+            }
             _ => false,
         }
     }
@@ -116,11 +137,13 @@ impl EpochState {
     pub(super) fn limit_signing(&self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
         cx.right.is_left_out = self.left_out(cx.id) == Some(me);
-        cx.right.is_closing = self.is_closed(cx.id) || (self.replaced().is_some() && self.reports.contains_key(&me));
+        cx.right.is_closing =
+            self.is_closed(cx.id) || (self.replaced().is_some() && self.reports.contains_key(&me));
         if let Some(rules) = self.unknown_rules() {
             let (release, newest) = (env!("CARGO_PKG_VERSION"), Rules::NEWEST);
             cx.step_back(format!(
-                "the shard moves to rules {rules}, and release {release} knows rules up to {newest}: install a release that knows rules {rules}"
+                "the shard moves to rules {rules}, and release {release} knows rules up to \
+                 {newest}: install a release that knows rules {rules}"
             ));
         }
     }
@@ -131,9 +154,11 @@ impl EpochState {
         id.succession.after(change, closing.next()?).ok()
     }
 
-    // --- the first epoch of a new committee -----------------------------------------------------------------------
+    // --- the first epoch of a new
+    // committee -----------------------------------------------------------------------
 
-    /// After a closing header: the end of its round. The next header is stamped later, so that a global cut has the closing one.
+    /// After a closing header: the end of its round. The next header is stamped later, so that a
+    /// global cut has the closing one.
     pub(super) fn closing_round_end(&self, id: &Identity) -> Option<u64> {
         let round = round_us(id.params.epoch_us);
         let is_closing = self.header.is_closing() && !planted(Bug::SkipClosingHeader);
@@ -142,10 +167,13 @@ impl EpochState {
 
     /// Whether this replica may sign its first report of this epoch now.
     pub(super) fn may_report(&self, cx: &Cx<'_>) -> bool {
-        // Earlier, a stamp in the next round would be far from the wall clock. If that was set back, waiting does not help.
+        // Earlier, a stamp in the next round would be far from the wall clock. If that was set
+        // back, waiting does not help.
         let is_set_back = self.header.dense.time_us > cx.now.saturating_add(2 * MAX_DRIFT_US);
-        let is_due =
-            is_set_back || self.closing_round_end(cx.id).is_none_or(|end| end <= cx.now.saturating_add(LIFT_US));
+        let is_due = is_set_back
+            || self
+                .closing_round_end(cx.id)
+                .is_none_or(|end| end <= cx.now.saturating_add(LIFT_US));
         cx.is_voting()
             && !self.forked
             && !self.is_closed(cx.id)
@@ -168,11 +196,15 @@ impl Parts {
             // The next step finds it in the store.
             cx.arm(1, Timer::Certify(epoch));
             let seat = hand_over.members.get(usize::from(me.replica.0));
-            if epoch > self.epoch.decided && seat.is_some_and(|keys| keys.ed25519 != cx.id.signer.key()) {
+            if epoch > self.epoch.decided
+                && seat.is_some_and(|keys| keys.ed25519 != cx.id.signer.key())
+            {
                 cx.step_back(replaced_with(epoch));
             }
-        } else if cx.id.network.level > cx.id.network.routes.district_levels && !from.is_follower() {
-            // Not all shards are adjacent to its own. One that was fetched, in a follower's name, is no news to others.
+        } else if cx.id.network.level > cx.id.network.routes.district_levels && !from.is_follower()
+        {
+            // Not all shards are adjacent to its own. One that was fetched, in a follower's name,
+            // is no news to others.
             spread(cx, &hand_over);
         } else if from.shard != me.shard {
             // The replaced seat tells nobody, so one replica here does not hear of it otherwise.
@@ -181,7 +213,8 @@ impl Parts {
         keep(cx, hand_over);
     }
 
-    /// This replica's committee has made its last cut. Returns the committees up to the next one, once the closing header is certified.
+    /// This replica's committee has made its last cut. Returns the committees up to the next one,
+    /// once the closing header is certified.
     pub(crate) fn hand_over(&mut self, cx: &mut Cx<'_>) -> Option<Succession> {
         let (here, closing) = (cx.me().shard, self.epoch.decided);
         let mut hand_overs = stored::hand_overs(cx.reader, here);
@@ -190,11 +223,16 @@ impl Parts {
         match (hand_overs.last().filter(|last| last.header.epoch == closing), certified) {
             (Some(HandOver { header, signatures, .. }), None) => {
                 let changes = stored::own_header(cx.reader, closing)?.changes;
-                let certified = CertifiedHeader { header: header.clone(), changes, signatures: signatures.clone() };
+                let certified = CertifiedHeader {
+                    header: header.clone(),
+                    changes,
+                    signatures: signatures.clone(),
+                };
                 self.header_is_certified(cx, certified);
             }
             (None, Some(CertifiedHeader { header, signatures, .. })) => {
-                // A replica that has fetched this state does not know the new keys. It asks for the hand-over.
+                // A replica that has fetched this state does not know the new keys. It asks for the
+                // hand-over.
                 if let Some(next) = self.epoch.successor(cx.id, closing) {
                     let members = Bounded::truncated(next.members().to_vec());
                     let hand_over = HandOver { header, signatures, members };
@@ -212,7 +250,8 @@ impl Parts {
         Some(succession)
     }
 
-    /// The next committee has taken over: nothing that the old one has voted for or locked counts any more. Waiting payments and operations stay.
+    /// The next committee has taken over: nothing that the old one has voted for or locked counts
+    /// any more. Waiting payments and operations stay.
     pub(crate) fn open_committee(&mut self, cx: &mut Cx<'_>) {
         cx.ledger.drop_live();
         cx.restore_misbehaviour();
@@ -242,7 +281,9 @@ fn spread(cx: &mut Cx<'_>, hand_over: &HandOver) {
     if id.node.is_follower() {
         return;
     }
-    for committee in id.network.routes.adjacent(id.node.shard).filter_map(|shard| id.network.committee(shard)) {
+    for committee in
+        id.network.routes.adjacent(id.node.shard).filter_map(|shard| id.network.committee(shard))
+    {
         cx.send(id.counterpart(committee), message.clone());
     }
     cx.broadcast(message);

@@ -17,8 +17,8 @@ use smt_types::{CutValue, Digest, Reconfiguration, SnapshotHeader};
 /// Shortest wait between two steps of a cut, microseconds.
 pub(super) const PACE_US: u64 = 2_000;
 
-/// Wait after a slice of a cut, in microseconds for each of its accounts. It is longer than the slice takes: all replicas execute a cut at the
-/// same time, and payments would queue up behind it.
+/// Wait after a slice of a cut, in microseconds for each of its accounts. It is longer than the
+/// slice takes: all replicas execute a cut at the same time, and payments would queue up behind it.
 const REST_US: u64 = 4;
 
 /// The payments that a value names.
@@ -34,8 +34,11 @@ impl<'a> Named<'a> {
     /// `None` if a batch is not held.
     pub(super) fn of(certify: &'a Certify, value: &CutValue) -> Option<Named<'a>> {
         let count = value.bits.iter().map(|entry| entry.bits.ones() as usize).sum();
-        let mut named =
-            Named { payments: Vec::with_capacity(count), positions: Vec::with_capacity(count), batches: Vec::new() };
+        let mut named = Named {
+            payments: Vec::with_capacity(count),
+            positions: Vec::with_capacity(count),
+            batches: Vec::new(),
+        };
         let by_counts = planted(Bug::UnionByCounts).then(|| certify.bits_up_to_counts(&value.bits));
         for (entry, batch) in by_counts.as_deref().unwrap_or(&value.bits).iter().zip(0u16..) {
             let state = certify.batches.get(&entry.header)?;
@@ -52,7 +55,12 @@ impl<'a> Named<'a> {
     fn joined(&self, joined: &Joined) -> Option<JoinedPayment> {
         let index = usize::try_from(joined.index).ok()?;
         let payee = self.payments.get(index)?.payment.payee;
-        Some(JoinedPayment { slot: joined.slot, id: joined.id, payee, position: *self.positions.get(index)? })
+        Some(JoinedPayment {
+            slot: joined.slot,
+            id: joined.id,
+            payee,
+            position: *self.positions.get(index)?,
+        })
     }
 }
 
@@ -92,22 +100,40 @@ impl Parts {
         cx.ask_within(0);
     }
 
-    /// Begins to execute the decision if everything that it names is here, and its entries have run.
+    /// Begins to execute the decision if everything that it names is here, and its entries have
+    /// run.
     pub(super) fn try_execute(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
         // From the end, because missing batches arrive from the front, and each leads here.
-        let is_here = |value: &CutValue| value.bits.iter().rev().all(|e| certify.batches.contains_key(&e.header));
-        let waiting = epoch.decision.as_ref().filter(|_| epoch.executing.is_none() && epoch.unknown_rules().is_none());
-        // The log comes first: every payment's message leads here while the cut waits for the executor, and the rest costs much more.
-        let waiting = waiting.filter(|decision| order.cover(cx, &decision.value) && is_here(&decision.value));
+        let is_here = |value: &CutValue| {
+            value.bits.iter().rev().all(|e| certify.batches.contains_key(&e.header))
+        };
+        let waiting = epoch
+            .decision
+            .as_ref()
+            .filter(|_| epoch.executing.is_none() && epoch.unknown_rules().is_none());
+        // The log comes first: every payment's message leads here while the cut waits for the
+        // executor, and the rest costs much more.
+        let waiting =
+            waiting.filter(|decision| order.cover(cx, &decision.value) && is_here(&decision.value));
         let Some(Decision { value, .. }) = waiting else { return };
-        let (Some(named), Some(credits)) = (Named::of(certify, value), links.credits_of(value)) else { return };
+        let (Some(named), Some(credits)) = (Named::of(certify, value), links.credits_of(value))
+        else {
+            return;
+        };
         match cx.ledger.begin_cut(value, &named.payments, &credits, cx.id.params.cut_slice) {
             Ok(Arrivals { joined, paid, fees }) => {
                 let mut payments = Vec::with_capacity(joined.len());
                 payments.extend(joined.iter().filter_map(|joined| named.joined(joined)));
-                epoch.executing =
-                    Some(Owed::new(cx.me().shard, value.epoch, named.batches, payments, credits, paid, fees));
+                epoch.executing = Some(Owed::new(
+                    cx.me().shard,
+                    value.epoch,
+                    named.batches,
+                    payments,
+                    credits,
+                    paid,
+                    fees,
+                ));
                 match epoch.announced {
                     Some(Reconfiguration::Rules(rules)) => cx.ledger.change_rules(rules),
                     Some(Reconfiguration::Budgets(budgets)) => cx.ledger.change_budgets(budgets),
@@ -124,7 +150,8 @@ impl Parts {
         }
     }
 
-    /// Goes on with the cut that is being executed. Once the ledger is done, this replica takes up the next one.
+    /// Goes on with the cut that is being executed. Once the ledger is done, this replica takes up
+    /// the next one.
     pub(crate) fn execute(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
         let Some(owed) = epoch.executing.take() else { return };
@@ -132,7 +159,8 @@ impl Parts {
         let Some(snapshot) = cx.ledger.continue_cut(&mut writes) else {
             epoch.executing = Some(owed);
             // A replica that is behind hurries.
-            let slice = if epoch.claimed > epoch.current() { 0 } else { cx.id.params.cut_slice as u64 };
+            let slice =
+                if epoch.claimed > epoch.current() { 0 } else { cx.id.params.cut_slice as u64 };
             cx.arm(slice.saturating_mul(REST_US).max(PACE_US), Timer::Execute);
             return;
         };
@@ -150,7 +178,8 @@ impl Parts {
             epoch.announced.clone_from(&value.announced);
         }
         let next = epoch.successor(cx.id, value.epoch);
-        // Other shards take no earlier header of a closed committee, so its last one shows all credits.
+        // Other shards take no earlier header of a closed committee, so its last one shows all
+        // credits.
         let changes = if next.is_some() { cx.ledger.channels() } else { snapshot.changes };
         let header = SnapshotHeader {
             epoch: value.epoch,
@@ -202,8 +231,9 @@ impl Parts {
             cx.arm(1, Timer::Report);
         }
         certify.settle(cx);
-        // Where two are a quorum, only the gateway has been sent who applied what. If it is gone, receipts of payments in this cut would lack a
-        // signature until the timers of its batches are due.
+        // Where two are a quorum, only the gateway has been sent who applied what. If it is gone,
+        // receipts of payments in this cut would lack a signature until the timers of its batches
+        // are due.
         if cx.id.is_pair_enough() {
             for entry in value.bits.iter() {
                 certify.spread_applied(cx, &entry.header);
@@ -221,7 +251,11 @@ impl Parts {
     /// Drops what no cut needs any more. One that is being executed needs its batches.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>) {
         if self.epoch.executing.is_none() {
-            self.certify.forget(cx, self.epoch.decided, self.epoch.decision.as_ref().map(|next| &next.value));
+            self.certify.forget(
+                cx,
+                self.epoch.decided,
+                self.epoch.decision.as_ref().map(|next| &next.value),
+            );
         }
     }
 }
@@ -230,7 +264,8 @@ impl Certify {
     /// The payments of a cut hold their slots.
     fn close_slots(&mut self, cx: &mut Cx<'_>, owed: &Owed) {
         for payments in owed.payments().chunks(PREFETCH_MAX) {
-            self.slots.prefetch_values(payments.iter().map(|payment| &payment.slot), SlotState::touch);
+            self.slots
+                .prefetch_values(payments.iter().map(|payment| &payment.slot), SlotState::touch);
             for JoinedPayment { slot, id, payee, .. } in payments {
                 self.locks.stir(cx, *payee);
                 let entry = self.slots.entry(*slot).or_default();
@@ -246,7 +281,8 @@ impl Certify {
         }
     }
 
-    /// What a cut holds of batches is certified, and may bring funds that this replica had not seen.
+    /// What a cut holds of batches is certified, and may bring funds that this replica had not
+    /// seen.
     fn close_batches(&mut self, cx: &mut Cx<'_>, value: &CutValue) {
         for payer in std::mem::take(&mut self.unfunded) {
             self.look_at(payer);

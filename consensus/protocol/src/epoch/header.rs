@@ -28,8 +28,11 @@ impl EpochState {
             }
             open.signed = Some(signed);
         }
-        let stored =
-            StoredHeader { header: open.header.clone(), changes: open.changes.clone(), signed: open.signed.clone() };
+        let stored = StoredHeader {
+            header: open.header.clone(),
+            changes: open.changes.clone(),
+            signed: open.signed.clone(),
+        };
         cx.write(stored::put(Column::OwnHeader, stored::epoch_key(epoch), &stored));
         // The cut and the header are one synced record: what was decided is never decided again.
         cx.sync();
@@ -50,19 +53,24 @@ impl EpochState {
         }
     }
 
-    /// Whether a header is of a committee before this replica's, and not one that it has computed and still lacks signatures for. Old keys may
-    /// have leaked: what else they sign proves nothing.
+    /// Whether a header is of a committee before this replica's, and not one that it has computed
+    /// and still lacks signatures for. Old keys may have leaked: what else they sign proves
+    /// nothing.
     fn is_stale(&self, cx: &Cx<'_>, header: &SnapshotHeader) -> bool {
-        let is_open = self.open_headers.get(&header.epoch).is_some_and(|open| open.header == *header);
+        let is_open =
+            self.open_headers.get(&header.epoch).is_some_and(|open| open.header == *header);
         header.epoch < cx.id.committee.since() && !is_open
     }
 
     /// Whether a signature of a header counts.
     fn counts(&self, cx: &Cx<'_>, header: &SnapshotHeader, signature: &HeaderSignature) -> bool {
-        !header.is_closing() || header.epoch != self.decided || Some(signature.replica) != self.left_out(cx.id)
+        !header.is_closing()
+            || header.epoch != self.decided
+            || Some(signature.replica) != self.left_out(cx.id)
     }
 
-    /// Two certified headers of one epoch, which takes more faulty replicas than the committee bears: evidence against whoever signed both.
+    /// Two certified headers of one epoch, which takes more faulty replicas than the committee
+    /// bears: evidence against whoever signed both.
     fn two_headers(&mut self, cx: &mut Cx<'_>, first: &CertifiedHeader, second: &CertifiedHeader) {
         let signed = |by: &CertifiedHeader, signature: &HeaderSignature| SignedHeader {
             header: by.header.clone(),
@@ -89,7 +97,12 @@ impl EpochState {
 
 impl Parts {
     /// A peer's signature of a header of our shard.
-    pub(crate) fn on_header_signature(&mut self, cx: &mut Cx<'_>, from: NodeId, signed: SignedHeader) {
+    pub(crate) fn on_header_signature(
+        &mut self,
+        cx: &mut Cx<'_>,
+        from: NodeId,
+        signed: SignedHeader,
+    ) {
         let (epoch, replica) = (signed.header.epoch, signed.signature.replica);
         if signed.header.shard != cx.me().shard || replica == cx.me().replica {
             cx.ignore(Ignored::Own);
@@ -107,7 +120,9 @@ impl Parts {
                 if !has || from.replica == replica {
                     cx.send(from, Message::Header(Box::new(header)));
                 }
-            } else if let Some(signature) = header.signatures.iter().find(|s| s.replica == replica).cloned() {
+            } else if let Some(signature) =
+                header.signatures.iter().find(|s| s.replica == replica).cloned()
+            {
                 let first = SignedHeader { header: header.header, signature };
                 cx.record_misbehaviour(Evidence::Headers(Box::new([first, signed])), replica);
             }
@@ -133,9 +148,11 @@ impl Parts {
         let quorum = cx.id.committee.quorum();
         let Some(open) = self.epoch.open_headers.get(&epoch) else { return };
         let Some(known) = self.epoch.header_signatures.get(&epoch) else { return };
-        let same = open.signed.iter().chain(known.values()).filter(|signed| signed.header == open.header);
+        let same =
+            open.signed.iter().chain(known.values()).filter(|signed| signed.header == open.header);
         let same = same.filter(|signed| self.epoch.counts(cx, &signed.header, &signed.signature));
-        let mut same: Vec<HeaderSignature> = same.map(|signed| signed.signature.clone()).take(quorum).collect();
+        let mut same: Vec<HeaderSignature> =
+            same.map(|signed| signed.signature.clone()).take(quorum).collect();
         same.sort_unstable_by_key(|signature| signature.replica);
         let mut others: BTreeMap<Digest, usize> = BTreeMap::new();
         for signed in known.values().filter(|signed| signed.header != open.header) {
@@ -143,7 +160,8 @@ impl Parts {
             *count = count.saturating_add(1);
         }
         if others.values().any(|count| *count >= quorum) {
-            self.epoch.diverge(cx, "a quorum signed another header for a cut this replica executed");
+            self.epoch
+                .diverge(cx, "a quorum signed another header for a cut this replica executed");
             return;
         }
         if same.len() < quorum {
@@ -199,7 +217,8 @@ impl Parts {
             }
             return;
         }
-        // A crash may have taken the certificate of a header that is no longer open: a peer's copy replaces it.
+        // A crash may have taken the certificate of a header that is no longer open: a peer's copy
+        // replaces it.
         let stored = || stored::own_header(cx.reader, epoch).map(OpenHeader::from);
         let Some(open) = state.open_headers.remove(&epoch).or_else(stored) else { return };
         if open.header != certified.header {
@@ -220,8 +239,8 @@ impl Parts {
             cx.event(Event::Stages { stage: Stage::Snapshotted, batch, epoch, payments });
         }
         cx.event(Event::Header(Box::new(certified.clone())));
-        // One replica publishes at once, the others only if they have not seen it by gossip: equal headers with different signers are different
-        // messages.
+        // One replica publishes at once, the others only if they have not seen it by gossip: equal
+        // headers with different signers are different messages.
         if cx.id.committee.proposer(epoch, View(0)) == cx.me().replica {
             cx.out(Effect::Publish(Box::new(certified.clone())));
         } else {

@@ -24,7 +24,8 @@ pub fn union<'a>(reports: impl Iterator<Item = &'a Report>) -> Option<Union> {
     let (mut lamport, mut dense) = (Lamport(0), DenseTime::ZERO);
     for report in reports {
         for entry in report.bits.iter() {
-            let known = bits.entry(entry.key()).or_insert_with(|| Bitmap::zeros(entry.bits.count()));
+            let known =
+                bits.entry(entry.key()).or_insert_with(|| Bitmap::zeros(entry.bits.count()));
             if !known.join(&entry.bits) {
                 return None;
             }
@@ -32,7 +33,9 @@ pub fn union<'a>(reports: impl Iterator<Item = &'a Report>) -> Option<Union> {
         lamport = lamport.max(report.lamport);
         dense = dense.max(report.dense);
     }
-    let bits =
-        bits.into_iter().map(|((gateway, number, header), bits)| BatchBits { gateway, number, header, bits }).collect();
+    let bits = bits
+        .into_iter()
+        .map(|((gateway, number, header), bits)| BatchBits { gateway, number, header, bits })
+        .collect();
     Some(Union { bits, lamport, dense })
 }

@@ -24,7 +24,9 @@ impl<'a> Taken<'a> {
     fn has(&self, slot: &Slot) -> bool {
         let named = |digest, index| self.bits.get(digest).is_some_and(|bits| bits.get(index));
         let entry = self.certify.slots.get(slot);
-        entry.is_some_and(|entry| entry.positions.iter().any(|(_, digest, index)| named(digest, *index)))
+        entry.is_some_and(|entry| {
+            entry.positions.iter().any(|(_, digest, index)| named(digest, *index))
+        })
     }
 
     /// The payer's next seq after the cut.
@@ -39,7 +41,8 @@ impl<'a> Taken<'a> {
 }
 
 impl Certify {
-    /// Freezes the slots that a report of this replica lists, but for those where the report contains a payment.
+    /// Freezes the slots that a report of this replica lists, but for those where the report
+    /// contains a payment.
     pub(crate) fn freeze(&mut self, report: &Report) {
         let taken = Taken::new(self, &report.bits);
         let open = report.contested.iter().copied().filter(|slot| !taken.has(slot));
@@ -47,32 +50,48 @@ impl Certify {
         self.frozen.extend(open);
     }
 
-    /// The slots that a cut voids which is the union `bits` of `reports`, ascending: each is its payer's next, and all reports list it.
+    /// The slots that a cut voids which is the union `bits` of `reports`, ascending: each is its
+    /// payer's next, and all reports list it.
     pub(super) fn voids(&self, cx: &Cx<'_>, reports: &[Report], bits: &[BatchBits]) -> Vec<Slot> {
-        let mut listed: Vec<Slot> = reports.iter().flat_map(|report| report.contested.iter().copied()).collect();
+        let mut listed: Vec<Slot> =
+            reports.iter().flat_map(|report| report.contested.iter().copied()).collect();
         listed.sort_unstable();
         listed.dedup();
-        listed.retain(|slot| reports.iter().all(|report| report.lists(slot)) || planted(Bug::VoidUnlisted));
+        listed.retain(|slot| {
+            reports.iter().all(|report| report.lists(slot)) || planted(Bug::VoidUnlisted)
+        });
         if !listed.is_empty() {
             let taken = Taken::new(self, bits);
-            listed.retain(|slot| cx.me().shard.contains(&slot.payer) && slot.seq == taken.next(cx.ledger, slot.payer));
+            listed.retain(|slot| {
+                cx.me().shard.contains(&slot.payer) && slot.seq == taken.next(cx.ledger, slot.payer)
+            });
         }
         listed.truncate(MAX_CONTESTED);
         listed
     }
 
     /// The cut of `value` has been executed: contested slots are free again, or void.
-    pub(super) fn unlock(&mut self, cx: &mut Cx<'_>, value: &CutValue, displaced: &[(Slot, PaymentId)]) {
+    pub(super) fn unlock(
+        &mut self,
+        cx: &mut Cx<'_>,
+        value: &CutValue,
+        displaced: &[(Slot, PaymentId)],
+    ) {
         for slot in std::mem::take(&mut self.frozen) {
             self.look_at(slot.payer);
         }
         for (slot, id) in displaced {
             let Certify { slots, batches, .. } = self;
-            let Some(entry) = slots.get_mut(slot).filter(|entry| entry.applied == Some(*id)) else { continue };
+            let Some(entry) = slots.get_mut(slot).filter(|entry| entry.applied == Some(*id)) else {
+                continue;
+            };
             (entry.applied, entry.credited) = (None, false);
-            // What is void is not signed as applied any more. One that fell out otherwise, beyond the fault bound, stays in reports.
+            // What is void is not signed as applied any more. One that fell out otherwise, beyond
+            // the fault bound, stays in reports.
             let void = slot.seq < cx.ledger.cut_seq(&slot.payer);
-            for (_, digest, index) in entry.positions.iter().filter(|(other, _, _)| void && other == id) {
+            for (_, digest, index) in
+                entry.positions.iter().filter(|(other, _, _)| void && other == id)
+            {
                 if let Some(state) = batches.get_mut(digest) {
                     state.applied_here.clear(*index);
                 }
@@ -98,7 +117,12 @@ impl Certify {
             }
             cx.effects.writes.extend(stored::put_void(&id, (digest, index), value.epoch));
             let payments = vec![(id, index)];
-            cx.event(Event::Stages { stage: Stage::Void, batch: digest, epoch: value.epoch, payments });
+            cx.event(Event::Stages {
+                stage: Stage::Void,
+                batch: digest,
+                epoch: value.epoch,
+                payments,
+            });
         }
     }
 }

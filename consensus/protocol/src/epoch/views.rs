@@ -1,7 +1,8 @@
 //! When a view has taken too long, and the change to the next one (protocol.md 4.4).
 //!
-//! Later views get more time, because the network may be slow. But that back-off must not outlast a fault. So it has a limit, a replica repeats its messages
-//! at a steady pace within a view, and does not wait long for a proposer that is absent.
+//! Later views get more time, because the network may be slow. But that back-off must not outlast a
+//! fault. So it has a limit, a replica repeats its messages at a steady pace within a view, and
+//! does not wait long for a proposer that is absent.
 
 use super::{EpochState, ViewTimer};
 use crate::context::{Cx, Timer};
@@ -15,13 +16,15 @@ use smt_types::cut::ViewChange;
 use smt_types::message::{Message, NodeId};
 use smt_types::{Canonical as _, CutValue, Epoch, Signature, View};
 
-/// Each view gets twice the time of the one before, up to so many times that of the first among near replicas. A lying proposer can waste all of it.
+/// Each view gets twice the time of the one before, up to so many times that of the first among
+/// near replicas. A lying proposer can waste all of it.
 const TIMES_MAX: u64 = 16;
 
 /// The longest view is at least this long, in microseconds: short epochs do not make links faster.
 const LONGEST_US_MIN: u64 = 8_000_000;
 
-/// Microseconds between two repetitions for each byte of them: they take at most a megabit a second of each link.
+/// Microseconds between two repetitions for each byte of them: they take at most a megabit a second
+/// of each link.
 const REPEAT_US_PER_BYTE: u64 = 8;
 
 impl EpochState {
@@ -56,7 +59,8 @@ impl EpochState {
         let doubled = first.saturating_mul(1 << view.0.min(6));
         match self.keeper.is_present(self.proposer(cx.id, view)) {
             _ if planted(Bug::LongBackOff) => doubled,
-            true => doubled.min(cx.id.params.view_timeout_us.saturating_mul(TIMES_MAX).max(LONGEST_US_MIN)),
+            true => doubled
+                .min(cx.id.params.view_timeout_us.saturating_mul(TIMES_MAX).max(LONGEST_US_MIN)),
             false => first,
         }
     }
@@ -64,11 +68,13 @@ impl EpochState {
     /// What this replica has signed for the open epoch and its newest view.
     fn own_messages(&self, cx: &Cx<'_>) -> Vec<Message> {
         let (epoch, view, me) = (self.current(), self.keeper.view(), cx.me().replica);
-        let change = self.keeper.own_change().map(|change| self.view_change_message(change.clone()));
+        let change =
+            self.keeper.own_change().map(|change| self.view_change_message(change.clone()));
         let report = self.reports.get(&me).map(|report| Message::Report(Box::new(report.clone())));
         let proposal = self.proposals.get(&view).filter(|proposal| proposal.replica == me);
         let proposal = proposal.map(|proposal| Message::Proposal(Box::new(proposal.clone())));
-        let votes = stored::cut_votes(cx.reader, epoch).into_iter().filter(|vote| vote.view == view);
+        let votes =
+            stored::cut_votes(cx.reader, epoch).into_iter().filter(|vote| vote.view == view);
         let votes = votes.map(|vote| Message::CutVote(Box::new(vote)));
         [change, report, proposal].into_iter().flatten().chain(votes).collect()
     }
@@ -81,8 +87,10 @@ impl EpochState {
 
     /// Whether a slow link has had the time to carry this replica's messages.
     fn is_repeat_due(&self, cx: &Cx<'_>) -> bool {
-        let bytes: usize = self.own_messages(cx).iter().map(|message| message.to_bytes().len()).sum();
-        cx.now.saturating_sub(self.view_timer.sent_at) >= (bytes as u64).saturating_mul(REPEAT_US_PER_BYTE)
+        let bytes: usize =
+            self.own_messages(cx).iter().map(|message| message.to_bytes().len()).sum();
+        cx.now.saturating_sub(self.view_timer.sent_at)
+            >= (bytes as u64).saturating_mul(REPEAT_US_PER_BYTE)
     }
 
     /// A view change with the value that it names, if that is known.
@@ -102,13 +110,19 @@ impl Parts {
     /// Leaves the view if it has taken too long, and otherwise repeats this replica's messages.
     pub(crate) fn on_view_timer(&mut self, cx: &mut Cx<'_>, number: Epoch, view: View) {
         let epoch = &mut self.epoch;
-        let is_stale = (number, view) != (epoch.current(), epoch.keeper.view()) || cx.now < epoch.view_timer.due;
+        let is_stale = (number, view) != (epoch.current(), epoch.keeper.view())
+            || cx.now < epoch.view_timer.due;
         if is_stale || epoch.decision.is_some() {
             return;
         }
         if cx.is_voting() && !epoch.forked {
-            let is_over = epoch.view_timer.quorum_at.is_some_and(|at| cx.now.saturating_sub(at) >= epoch.view_us(cx));
-            if let Some(next) = if is_over { epoch.keeper.next_view() } else { epoch.keeper.peer_ahead() } {
+            let is_over = epoch
+                .view_timer
+                .quorum_at
+                .is_some_and(|at| cx.now.saturating_sub(at) >= epoch.view_us(cx));
+            if let Some(next) =
+                if is_over { epoch.keeper.next_view() } else { epoch.keeper.peer_ahead() }
+            {
                 return self.enter_view(cx, next);
             }
             if epoch.is_repeat_due(cx) {
@@ -151,7 +165,9 @@ impl Parts {
     ) {
         if change.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
-            let is_missing = !stored::view_changes(cx.reader, change.epoch).iter().any(|c| c.view == change.view);
+            let is_missing = !stored::view_changes(cx.reader, change.epoch)
+                .iter()
+                .any(|c| c.view == change.view);
             if is_missing && !stored::was_deleted(cx.reader, change.epoch) {
                 cx.lost_record("a view change");
             }

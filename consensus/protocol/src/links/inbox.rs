@@ -1,6 +1,7 @@
 //! The credits that have come from one source and are not consumed yet.
 //!
-//! All of them are in the store, however many they are. Memory holds only those that the next cut can consume.
+//! All of them are in the store, however many they are. Memory holds only those that the next cut
+//! can consume.
 //!
 //! | credits | where | how they get there |
 //! | --- | --- | --- |
@@ -22,10 +23,12 @@ use smt_types::report::SourceCount;
 use smt_types::{Canonical, Epoch, ShardAddress};
 use std::collections::{BTreeMap, VecDeque};
 
-/// Most headers of a source whose stamps are remembered. Beyond that, the newest one replaces the one before, whose credits it proves too.
+/// Most headers of a source whose stamps are remembered. Beyond that, the newest one replaces the
+/// one before, whose credits it proves too.
 const HEADERS_MAX: usize = 1024;
 
-/// How long the peer that has sent one stretch has for the next before others are asked, in microseconds.
+/// How long the peer that has sent one stretch has for the next before others are asked, in
+/// microseconds.
 const NEXT_STRETCH_US: u64 = 1_000_000;
 
 /// What matters here of a header of the source.
@@ -58,7 +61,11 @@ impl Walk {
 
     /// The request for the next stretch, unless the walk has reached credit number `first`.
     fn ask(&self, source: ShardAddress, first: u64) -> Option<Ask> {
-        (self.descent.count > first).then_some(Ask::Chain { source, first, count: self.descent.count })
+        (self.descent.count > first).then_some(Ask::Chain {
+            source,
+            first,
+            count: self.descent.count,
+        })
     }
 
     /// Requests the next stretch from the peer that has sent the last one.
@@ -98,14 +105,27 @@ pub(super) struct Inbox {
 impl Inbox {
     /// Reads the inbox of an adjacent shard from the store. A walk that was under way begins again.
     pub(super) fn restore(cx: &mut Cx<'_>, source: ShardAddress) -> Inbox {
-        let (cursor, held, mut headers) = (cx.ledger.cursor(source), VecDeque::new(), BTreeMap::new());
+        let (cursor, held, mut headers) =
+            (cx.ledger.cursor(source), VecDeque::new(), BTreeMap::new());
         let row = cx.reader.get(Column::InboxTip, &stored::shard_key(source));
         let stored = row.and_then(|row| <(u64, Epoch)>::from_bytes(&row, row.len()).ok());
         if let Some((count, epoch)) = stored.filter(|(count, _)| *count > cursor.count) {
             let header = stored::header(cx.reader, source, epoch);
-            headers.insert(count, header.as_ref().map_or(Proof { epoch, ..Proof::default() }, Proof::of));
+            headers.insert(
+                count,
+                header.as_ref().map_or(Proof { epoch, ..Proof::default() }, Proof::of),
+            );
         }
-        let mut inbox = Inbox { source, cursor, held, headers, walk: None, next: None, fetched: None, stored_at: 0 };
+        let mut inbox = Inbox {
+            source,
+            cursor,
+            held,
+            headers,
+            walk: None,
+            next: None,
+            fetched: None,
+            stored_at: 0,
+        };
         inbox.fill(cx, &[]);
         inbox
     }
@@ -141,21 +161,34 @@ impl Inbox {
 
     /// Whether the credits up to a named point are held.
     pub(super) fn holds(&self, point: &SourceCount) -> bool {
-        let found = self.held.binary_search_by_key(&point.count, |parcel| parcel.after().count).ok();
+        let found =
+            self.held.binary_search_by_key(&point.count, |parcel| parcel.after().count).ok();
         let last = found.and_then(|index| self.held.get(index));
         last.is_some_and(|last| last.after().chain == point.chain || planted(Bug::CountCreditsOnly))
     }
 
-    /// The parcels from the cursor up to a named point, whether they are held or were fetched for it.
+    /// The parcels from the cursor up to a named point, whether they are held or were fetched for
+    /// it.
     pub(super) fn up_to(&self, point: &SourceCount) -> Option<impl Iterator<Item = &Parcel>> {
-        let is_complete = |fetched: &&Fetched| fetched.point == *point && fetched.walk.descent == self.cursor.into();
-        let parcels = if self.holds(point) { &self.held } else { &self.fetched.as_ref().filter(is_complete)?.parcels };
+        let is_complete = |fetched: &&Fetched| {
+            fetched.point == *point && fetched.walk.descent == self.cursor.into()
+        };
+        let parcels = if self.holds(point) {
+            &self.held
+        } else {
+            &self.fetched.as_ref().filter(is_complete)?.parcels
+        };
         let count = point.count;
         Some(parcels.iter().take_while(move |parcel| parcel.after().count <= count))
     }
 
     /// Notes that a certified header of the source has this `outbox` for this shard.
-    pub(super) fn on_header(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader, outbox: Channel) {
+    pub(super) fn on_header(
+        &mut self,
+        cx: &mut Cx<'_>,
+        certified: &CertifiedHeader,
+        outbox: Channel,
+    ) {
         if self.next.is_none_or(|(known, _)| known.count < outbox.count) {
             self.next = Some((outbox, Proof::of(certified)));
         }
@@ -168,11 +201,16 @@ impl Inbox {
         // One stretch may hold the credits of several headers.
         loop {
             let stored = self.stored();
-            let Some(parcels) = self.walk.as_mut().and_then(|(walk, _)| walk.descent.take(stretch, stored)) else {
+            let Some(parcels) =
+                self.walk.as_mut().and_then(|(walk, _)| walk.descent.take(stretch, stored))
+            else {
                 break;
             };
-            if parcels.first().is_some_and(|parcel| parcel.before().count < stored) || !self.are_fit(cx, parcels) {
-                // The source is beyond its fault bound. Its credits stop here, before any cut of ours could name them.
+            if parcels.first().is_some_and(|parcel| parcel.before().count < stored)
+                || !self.are_fit(cx, parcels)
+            {
+                // The source is beyond its fault bound. Its credits stop here, before any cut of
+                // ours could name them.
                 self.walk = None;
                 self.advance(cx, &[]);
             } else {
@@ -188,7 +226,8 @@ impl Inbox {
         has_taken
     }
 
-    /// Keeps the parcels of a stretch that lead to a point which an honest replica has verified. Returns whether there were any.
+    /// Keeps the parcels of a stretch that lead to a point which an honest replica has verified.
+    /// Returns whether there were any.
     pub(super) fn take_vouched(
         &mut self,
         cx: &mut Cx<'_>,
@@ -199,7 +238,9 @@ impl Inbox {
         self.fetched.take_if(|fetched| fetched.point != point);
         let new = || Fetched { point, walk: Walk::new(point.into()), parcels: VecDeque::new() };
         let fetched = self.fetched.get_or_insert_with(new);
-        let Some(parcels) = fetched.walk.descent.take(stretch, self.cursor.count) else { return false };
+        let Some(parcels) = fetched.walk.descent.take(stretch, self.cursor.count) else {
+            return false;
+        };
         parcels.iter().rev().for_each(|parcel| fetched.parcels.push_front(parcel.clone()));
         fetched.walk.continue_with(cx, from, self.source, self.cursor.count);
         true
@@ -221,24 +262,33 @@ impl Inbox {
     /// Whether a header here proves the credits up to `count`, although they may not have come yet.
     pub(super) fn expects(&self, count: u64) -> bool {
         let walked = self.walk.iter().map(|(walk, _)| walk.end);
-        walked.chain(self.next.map(|(outbox, _)| outbox.count)).chain([self.stored()]).any(|known| known >= count)
+        walked
+            .chain(self.next.map(|(outbox, _)| outbox.count))
+            .chain([self.stored()])
+            .any(|known| known >= count)
     }
 
-    /// Drops the credits that an executed cut has consumed, and reads the next ones. `point` is `None` if the cut took none of this source.
+    /// Drops the credits that an executed cut has consumed, and reads the next ones. `point` is
+    /// `None` if the cut took none of this source.
     pub(super) fn consume(&mut self, cx: &mut Cx<'_>, point: Option<&SourceCount>) {
         let fetched = self.fetched.take();
         if let Some(point) = point.filter(|_| !planted(Bug::CreditTwice)) {
             if self.holds(point) {
                 self.held.retain(|parcel| parcel.after().count > point.count);
             } else {
-                // What is held is the beginning of the cut's chain, or another chain of a dishonest source.
+                // What is held is the beginning of the cut's chain, or another chain of a dishonest
+                // source.
                 self.held.clear();
-                self.store(cx, fetched.map(|fetched| fetched.parcels).unwrap_or_default().make_contiguous());
+                self.store(
+                    cx,
+                    fetched.map(|fetched| fetched.parcels).unwrap_or_default().make_contiguous(),
+                );
             }
             self.cursor = cx.ledger.cursor(self.source);
             self.headers.retain(|count, _| *count > point.count);
         }
-        // The reader does not show what this very step has stored. The next header or cut reads on instead.
+        // The reader does not show what this very step has stored. The next header or cut reads on
+        // instead.
         if self.stored_at != cx.now {
             self.advance(cx, &[]);
         }
@@ -256,16 +306,20 @@ impl Inbox {
         let (Some(first), Some(last)) = (parcels.first(), parcels.last()) else { return };
         let end = stored::shard_number_key(self.source, last.after().count);
         let mut from = stored::shard_number_key(self.source, first.before().count);
-        while let Some((key, _)) = cx.reader.range(Column::Inbox, &stored::shard_key(self.source), &from, 1).pop()
+        while let Some((key, _)) =
+            cx.reader.range(Column::Inbox, &stored::shard_key(self.source), &from, 1).pop()
             && key < end
         {
             from = [key.as_slice(), &[0]].concat();
             cx.write(stored::delete(Column::Inbox, key));
         }
-        parcels.iter().for_each(|parcel| cx.write(stored::put_parcel(Column::Inbox, self.source, parcel)));
+        parcels
+            .iter()
+            .for_each(|parcel| cx.write(stored::put_parcel(Column::Inbox, self.source, parcel)));
     }
 
-    /// Ends a walk that has reached the stored credits, and begins the next one. The reader does not show the parcels `just_stored` yet.
+    /// Ends a walk that has reached the stored credits, and begins the next one. The reader does
+    /// not show the parcels `just_stored` yet.
     fn advance(&mut self, cx: &mut Cx<'_>, just_stored: &[Parcel]) {
         let stored = self.stored();
         if let Some((walk, proof)) = self.walk.take_if(|(walk, _)| walk.descent.count <= stored)
@@ -275,7 +329,11 @@ impl Inbox {
                 self.headers.pop_last();
             }
             self.headers.insert(walk.end, proof);
-            cx.write(stored::put(Column::InboxTip, stored::shard_key(self.source), &(walk.end, proof.epoch)));
+            cx.write(stored::put(
+                Column::InboxTip,
+                stored::shard_key(self.source),
+                &(walk.end, proof.epoch),
+            ));
         }
         self.fill(cx, just_stored);
         if self.walk.is_none()
@@ -290,22 +348,37 @@ impl Inbox {
     /// Holds further stored parcels, up to any point that the next cut may name.
     fn fill(&mut self, cx: &mut Cx<'_>, just_stored: &[Parcel]) {
         let most = super::share(cx, self.source).saturating_add(MAX_PARCEL_CREDITS as u64);
-        let (end, here) = (self.stored().min(self.cursor.count.saturating_add(most)), cx.me().shard);
-        let (prefix, from) = (stored::shard_key(self.source), stored::shard_number_key(self.source, self.tip().count));
+        let (end, here) =
+            (self.stored().min(self.cursor.count.saturating_add(most)), cx.me().shard);
+        let (prefix, from) = (
+            stored::shard_key(self.source),
+            stored::shard_number_key(self.source, self.tip().count),
+        );
         let mut rows = stored::rows(cx.reader, Column::Inbox, &prefix, &from);
         while self.tip().count < end {
             let tip = self.tip();
-            let recent = just_stored.get(just_stored.partition_point(|parcel| parcel.after().count <= tip.count));
-            let parcel = recent.filter(|parcel| parcel.before().count <= tip.count).cloned().or_else(|| {
-                let (_, row) = rows.find(|(key, _)| stored::number_of(key) >= Some(tip.count))?;
-                Parcel::from_bytes(&row, row.len()).ok()
-            });
+            let recent = just_stored
+                .get(just_stored.partition_point(|parcel| parcel.after().count <= tip.count));
+            let parcel =
+                recent.filter(|parcel| parcel.before().count <= tip.count).cloned().or_else(|| {
+                    let (_, row) =
+                        rows.find(|(key, _)| stored::number_of(key) >= Some(tip.count))?;
+                    Parcel::from_bytes(&row, row.len()).ok()
+                });
             let Some(parcel) = parcel.filter(|parcel| parcel.before() == tip) else {
                 // The later headers are of another chain.
                 return self.headers.retain(|count, _| *count <= tip.count);
             };
-            for credit in parcel.credits().iter().filter(|credit| credit.has_money() && here.contains(&credit.payee)) {
-                cx.event(Event::Incoming { id: credit.payment, payee: credit.payee, amount: credit.amount });
+            for credit in parcel
+                .credits()
+                .iter()
+                .filter(|credit| credit.has_money() && here.contains(&credit.payee))
+            {
+                cx.event(Event::Incoming {
+                    id: credit.payment,
+                    payee: credit.payee,
+                    amount: credit.amount,
+                });
             }
             self.held.push_back(parcel);
         }

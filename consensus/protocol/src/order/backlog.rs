@@ -1,4 +1,5 @@
-//! Final entries that have not run yet: jobs for the executor, and how far the log may be ahead of it (protocol.md 9.4).
+//! Final entries that have not run yet: jobs for the executor, and how far the log may be ahead of
+//! it (protocol.md 9.4).
 
 use super::Order;
 use super::log::OPEN_MAX;
@@ -19,7 +20,8 @@ const JOB_MAX: u64 = 256;
 pub(super) struct Backlog {
     /// The job whose results are awaited.
     pub(super) job: Option<JobId>,
-    /// Up to which position the log became ready at which time, ascending. Only positions that have not run.
+    /// Up to which position the log became ready at which time, ascending. Only positions that have
+    /// not run.
     ready: VecDeque<(u64, u64)>,
 }
 
@@ -38,7 +40,9 @@ impl Order {
         }
         let first = ran.saturating_add(1);
         let positions = first..=ready.min(ran.saturating_add(JOB_MAX));
-        let runnable = |position| self.entries.get(&position).filter(|entry| !waits_for_cut(cx, entry)).cloned();
+        let runnable = |position| {
+            self.entries.get(&position).filter(|entry| !waits_for_cut(cx, entry)).cloned()
+        };
         let entries: Vec<_> = positions.map_while(runnable).collect();
         let Some(last) = entries.last().map(|entry| entry.signed.header.position) else { return };
         let runner = cx.ledger.lend_objects();
@@ -52,28 +56,35 @@ impl Order {
         self.backlog.job.is_some()
     }
 
-    /// The time up to which this replica has run all that was final here. The sequencer is judged as of that time: an operation that still
-    /// waits may be in the backlog, and a slow executor must not look like a dead sequencer.
+    /// The time up to which this replica has run all that was final here. The sequencer is judged
+    /// as of that time: an operation that still waits may be in the backlog, and a slow executor
+    /// must not look like a dead sequencer.
     pub(super) fn caught_up_at(&self, cx: &Cx<'_>) -> u64 {
         self.backlog.ready.front().map_or(cx.now, |(_, at)| *at)
     }
 
-    /// Whether the sequencer has to wait for its executor. Longer queues belong in the pool, which is bounded and fair.
+    /// Whether the sequencer has to wait for its executor. Longer queues belong in the pool, which
+    /// is bounded and fair.
     pub(super) fn is_far_ahead(&self, cx: &Cx<'_>) -> bool {
         self.log.end().position >= cx.ledger.ran().saturating_add(OPEN_MAX)
     }
 
-    /// Whether this member's votes have to wait for its executor. So the log keeps to the pace of a quorum, whose cuts wait for the backlog.
+    /// Whether this member's votes have to wait for its executor. So the log keeps to the pace of a
+    /// quorum, whose cuts wait for the backlog.
     pub(super) fn is_far_behind(&self, cx: &Cx<'_>) -> bool {
-        self.is_running() && self.log.ready().position >= cx.ledger.ran().saturating_add(BACKLOG_MAX)
+        self.is_running()
+            && self.log.ready().position >= cx.ledger.ran().saturating_add(BACKLOG_MAX)
     }
 
-    /// Whether the entries that have not run here fill their share of memory. Then a member takes only those that the cut under way names.
+    /// Whether the entries that have not run here fill their share of memory. Then a member takes
+    /// only those that the cut under way names.
     pub(super) fn is_full(&self, cx: &Cx<'_>) -> bool {
         let entries = self.entries.range(cx.ledger.ran().saturating_add(1)..);
-        let arguments = |item: &Item| item.signed().map_or(0, |signed| signed.operation.arguments.len());
+        let arguments =
+            |item: &Item| item.signed().map_or(0, |signed| signed.operation.arguments.len());
         let sizes = entries.flat_map(|(_, entry)| entry.items.iter().map(arguments));
-        sizes.map(|bytes| bytes.saturating_add(size_of::<Item>())).sum::<usize>() >= cx.id.params.backlog_bytes
+        sizes.map(|bytes| bytes.saturating_add(size_of::<Item>())).sum::<usize>()
+            >= cx.id.params.backlog_bytes
     }
 }
 

@@ -1,7 +1,8 @@
 //! Since when the sequencer is to blame for work that waits (protocol.md 9.3).
 //!
-//! Under load an honest sequencer holds work back, because the budget is spent or other shares come first. That must not count, or strangers
-//! could depose it. But a lying sequencer can make such load itself, so each excuse has an end:
+//! Under load an honest sequencer holds work back, because the budget is spent or other shares come
+//! first. That must not count, or strangers could depose it. But a lying sequencer can make such
+//! load itself, so each excuse has an end:
 //!
 //! | excuse | ends |
 //! | --- | --- |
@@ -14,10 +15,12 @@ use super::shares::{Charge, Line, QUANTUM_NS, Shares, Work};
 use crate::budget::Share;
 use std::collections::BTreeMap;
 
-/// A shard is busy while it uses more than one part in so many of its budget. A slow machine may not manage all of it.
+/// A shard is busy while it uses more than one part in so many of its budget. A slow machine may
+/// not manage all of it.
 const BUSY_PART: u64 = 16;
 
-/// The shard counts as busy once its use is so far ahead of that rate, and for at most two seconds after it has fallen below.
+/// The shard counts as busy once its use is so far ahead of that rate, and for at most two seconds
+/// after it has fallen below.
 const BUSY_NS: u64 = 2 * QUANTUM_NS;
 const BUSY_NS_MAX: u64 = BUSY_NS + 2_000_000_000 / BUSY_PART;
 
@@ -64,11 +67,15 @@ impl Delays {
         }
     }
 
-    /// Notes which lines have work now. A line of tasks has waited since it came or since it last ran.
+    /// Notes which lines have work now. A line of tasks has waited since it came or since it last
+    /// ran.
     pub(super) fn see(&mut self, ready: &BTreeMap<Line, Ready>) {
         self.waits.retain(|line, _| ready.contains_key(line));
         for (line, ready) in ready {
-            let wait = self.waits.entry(*line).or_insert_with(|| Wait { since: ready.since, ..Wait::default() });
+            let wait = self
+                .waits
+                .entry(*line)
+                .or_insert_with(|| Wait { since: ready.since, ..Wait::default() });
             if line.1 == Work::Operations && wait.since != ready.since {
                 (wait.since, wait.turns, wait.lanes) = (ready.since, 0, 0);
             }
@@ -76,24 +83,33 @@ impl Delays {
         }
     }
 
-    /// An entry has run. `shares` does not include it yet. `contenders`: how many shares it has charged or left waiting.
+    /// An entry has run. `shares` does not include it yet. `contenders`: how many shares it has
+    /// charged or left waiting.
     pub(super) fn ran(&mut self, now: u64, charges: &[Charge], contenders: usize, shares: &Shares) {
         let mut used: BTreeMap<Share, u64> = BTreeMap::new();
         for &Charge { line, time_ns, has_run } in charges {
             let sum_ns = used.entry(line.0).or_default();
             *sum_ns = sum_ns.saturating_add(time_ns);
-            // Only the first of a queue can run, so that is progress. An object that cancels its first call makes none.
-            if let Some(wait) = self.waits.get_mut(&line).filter(|_| has_run && line.1 != Work::Operations) {
+            // Only the first of a queue can run, so that is progress. An object that cancels its
+            // first call makes none.
+            if let Some(wait) =
+                self.waits.get_mut(&line).filter(|_| has_run && line.1 != Work::Operations)
+            {
                 *wait = Wait { since: now, ..Wait::default() };
             }
         }
         let spent_ns = used.values().copied().fold(0, u64::saturating_add);
-        // Each other share goes first until it owes a quantum, with one surprise on top. Three quarters of all that is forgiven meanwhile.
-        let each_ns = used.values().max().map_or(0, |most_ns| most_ns.saturating_add(QUANTUM_NS).saturating_mul(4));
+        // Each other share goes first until it owes a quantum, with one surprise on top. Three
+        // quarters of all that is forgiven meanwhile.
+        let each_ns = used
+            .values()
+            .max()
+            .map_or(0, |most_ns| most_ns.saturating_add(QUANTUM_NS).saturating_mul(4));
         let allowed_ns = each_ns.saturating_mul(u64::try_from(contenders).unwrap_or(u64::MAX));
         for ((share, _), wait) in &mut self.waits {
             if used.contains_key(share) {
-                (wait.turns, wait.passed_ns, wait.allowed_ns) = (wait.turns.saturating_add(1), 0, 0);
+                (wait.turns, wait.passed_ns, wait.allowed_ns) =
+                    (wait.turns.saturating_add(1), 0, 0);
             } else if shares.debt_ns(share) == 0 {
                 wait.passed_ns = wait.passed_ns.saturating_add(spent_ns);
                 wait.allowed_ns = wait.allowed_ns.max(allowed_ns);
@@ -104,7 +120,8 @@ impl Delays {
         }
         let (ahead_ns, at) = self.ahead;
         let due_ns = now.saturating_sub(at).saturating_mul(1_000) / BUSY_PART;
-        self.ahead = (ahead_ns.saturating_sub(due_ns).saturating_add(spent_ns).min(BUSY_NS_MAX), now);
+        self.ahead =
+            (ahead_ns.saturating_sub(due_ns).saturating_add(spent_ns).min(BUSY_NS_MAX), now);
         if self.ahead.0 > BUSY_NS {
             self.excused_at = now;
         }
@@ -112,7 +129,9 @@ impl Delays {
 
     /// Another sequencer takes over. It is not to blame for what the last one has left out.
     pub(super) fn restart(&mut self) {
-        self.waits.values_mut().for_each(|wait| *wait = Wait { since: wait.since, ..Wait::default() });
+        self.waits
+            .values_mut()
+            .for_each(|wait| *wait = Wait { since: wait.since, ..Wait::default() });
     }
 
     /// Whether there are tasks to do.
@@ -120,11 +139,17 @@ impl Delays {
         self.waits.keys().any(|(_, work)| *work != Work::Operations)
     }
 
-    /// Since when something has waited without an excuse. `operations`: since when the oldest operation could have run.
+    /// Since when something has waited without an excuse. `operations`: since when the oldest
+    /// operation could have run.
     pub(super) fn waiting_since(&self, operations: Option<u64>) -> Option<u64> {
-        let is_there = |(line, _): &(&Line, &Wait)| line.1 != Work::Operations || operations.is_some();
+        let is_there =
+            |(line, _): &(&Line, &Wait)| line.1 != Work::Operations || operations.is_some();
         let overdue = self.waits.iter().filter(is_there).filter_map(|(_, wait)| wait.overdue_at);
-        let tasks = self.waits.iter().filter(|(line, _)| line.1 != Work::Operations).map(|(_, wait)| wait.since);
+        let tasks = self
+            .waits
+            .iter()
+            .filter(|(line, _)| line.1 != Work::Operations)
+            .map(|(_, wait)| wait.since);
         let oldest = tasks.chain(operations).min().filter(|_| !self.is_held);
         overdue.chain(oldest.map(|since| since.max(self.excused_at))).min()
     }
@@ -137,7 +162,8 @@ mod tests {
 
     const VICTIM: Line = (Share::Members(Address([0; 32])), Work::Operations);
 
-    /// The victim waits from time 0 on, while each 20 ms an entry serves `served` for `time_ns`. Returns when the sequencer's excuse ends.
+    /// The victim waits from time 0 on, while each 20 ms an entry serves `served` for `time_ns`.
+    /// Returns when the sequencer's excuse ends.
     fn blamed_from(time_ns: u64, served: impl Fn(u64) -> Line) -> u64 {
         let (mut delays, shares) = (Delays::default(), Shares::default());
         for now in (20_000..20_000_000).step_by(20_000) {
@@ -149,11 +175,17 @@ mod tests {
 
     #[test]
     fn load_excuses_a_sequencer_but_not_for_ever() {
-        let fresh = |now: u64| (Share::Members(Address([(now / 20_000 % 255) as u8 + 1; 32])), Work::Operations);
+        let fresh = |now: u64| {
+            (Share::Members(Address([(now / 20_000 % 255) as u8 + 1; 32])), Work::Operations)
+        };
         assert_eq!(blamed_from(100_000, fresh), 0, "a shard that is nearly idle has no excuse");
         assert_eq!(blamed_from(20_000_000, fresh), 1_220_000, "ten shares may have 120 ms each");
         assert_eq!(blamed_from(20_000_000, |_| VICTIM), 740_000, "other callers of its object");
-        assert_eq!(blamed_from(20_000_000, |_| (VICTIM.0, Work::Queue)), 740_000, "its object's tasks");
+        assert_eq!(
+            blamed_from(20_000_000, |_| (VICTIM.0, Work::Queue)),
+            740_000,
+            "its object's tasks"
+        );
     }
 
     #[test]

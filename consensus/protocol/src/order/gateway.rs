@@ -21,7 +21,12 @@ const MESSAGE_BYTES: usize = 1 << 20;
 
 impl Order {
     /// A client's operation. The same bytes again are always safe.
-    pub(crate) fn on_operate(&mut self, cx: &mut Cx<'_>, token: Token, operation: Verified<SignedOperation>) {
+    pub(crate) fn on_operate(
+        &mut self,
+        cx: &mut Cx<'_>,
+        token: Token,
+        operation: Verified<SignedOperation>,
+    ) {
         let signed = operation.into_inner();
         let (id, me) = (signed.operation.id(), cx.me().replica);
         let state = match self.admit(cx, &signed.operation, id) {
@@ -31,7 +36,8 @@ impl Order {
         };
         let (key, seq) = (signed.operation.lane_id(), signed.operation.seq);
         if self.pool.get_mut(&key, seq).is_none() {
-            // Peers expect a member's operation in the log whatever its seq, so it must not wait for its turn here.
+            // Peers expect a member's operation in the log whatever its seq, so it must not wait
+            // for its turn here.
             let state = (!is_member(cx, &signed.operation.caller)).then_some(state);
             self.keep(cx, me, signed.clone(), state);
             self.fresh.push(signed);
@@ -80,22 +86,32 @@ impl Order {
             None if !self.pool.has_room(&claim(cx, me, operation), &key, seq, Some(state)) => {
                 Err(Unordered::Overloaded { held: self.pool.len() })
             }
-            None => {
-                cx.ledger.unpaid(&key, agreed_us(cx)).map_or(Ok(Ok(state)), |unpaid| Err(Unordered::Unpaid(unpaid)))
-            }
+            None => cx
+                .ledger
+                .unpaid(&key, agreed_us(cx))
+                .map_or(Ok(Ok(state)), |unpaid| Err(Unordered::Unpaid(unpaid))),
         }
     }
 
-    /// Puts an operation into the pool. The clients of one that has to make room for it may send theirs again.
-    fn keep(&mut self, cx: &mut Cx<'_>, from: ReplicaIndex, signed: SignedOperation, state: Option<LaneState>) {
+    /// Puts an operation into the pool. The clients of one that has to make room for it may send
+    /// theirs again.
+    fn keep(
+        &mut self,
+        cx: &mut Cx<'_>,
+        from: ReplicaIndex,
+        signed: SignedOperation,
+        state: Option<LaneState>,
+    ) {
         let due = cx.now.saturating_add(cx.wait_us(Wait::Resend));
-        let displaced = self.pool.insert(cx.now, due, &claim(cx, from, &signed.operation), signed, state);
+        let displaced =
+            self.pool.insert(cx.now, due, &claim(cx, from, &signed.operation), signed, state);
         for token in displaced.into_iter().flat_map(|waiting| waiting.tokens) {
             cx.out(Effect::Done(token, Err(Unordered::Overloaded { held: self.pool.len() })));
         }
     }
 
-    /// A client wants to see what was answered before now. One empty operation does for all who ask before it is signed.
+    /// A client wants to see what was answered before now. One empty operation does for all who ask
+    /// before it is signed.
     pub(crate) fn on_confirm(&mut self, cx: &mut Cx<'_>, token: Token) {
         match cx.why_not_voting() {
             Some(reason) => cx.out(Effect::Done(token, Err(Unordered::NotVoting(reason)))),
@@ -114,7 +130,8 @@ impl Order {
         }
     }
 
-    /// An operation of this replica's own, without effect: it only takes a place in the log. Its caller is a member, which no program sees.
+    /// An operation of this replica's own, without effect: it only takes a place in the log. Its
+    /// caller is a member, which no program sees.
     fn sign_confirmation(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me();
         let Some(keys) = cx.id.committee.keys(me.replica) else { return };
@@ -160,7 +177,8 @@ impl Order {
         let fresh = std::mem::take(&mut self.fresh);
         // Those of the sequencer's clients go with its entries.
         for message in if self.log.is_sequencer() { Vec::new() } else { messages(fresh) } {
-            // In a triad one suspicion is enough to start a hand-over, so the third member needs a copy only if an operation is late.
+            // In a triad one suspicion is enough to start a hand-over, so the third member needs a
+            // copy only if an operation is late.
             if cx.id.is_pair_enough() {
                 cx.send(cx.id.peer(self.log.cut().sequencer), message);
             } else {
@@ -171,7 +189,12 @@ impl Order {
     }
 
     /// Operations that another member holds.
-    pub(crate) fn on_operations(&mut self, cx: &mut Cx<'_>, from: NodeId, operations: Vec<SignedOperation>) {
+    pub(crate) fn on_operations(
+        &mut self,
+        cx: &mut Cx<'_>,
+        from: NodeId,
+        operations: Vec<SignedOperation>,
+    ) {
         let mut is_new = false;
         for signed in operations {
             is_new |= self.take_operation(cx, from, signed);
@@ -184,21 +207,32 @@ impl Order {
     }
 
     /// Keeps an operation until it has been run. Returns whether it is new here.
-    pub(super) fn take_operation(&mut self, cx: &mut Cx<'_>, from: NodeId, signed: SignedOperation) -> bool {
+    pub(super) fn take_operation(
+        &mut self,
+        cx: &mut Cx<'_>,
+        from: NodeId,
+        signed: SignedOperation,
+    ) -> bool {
         let (operation, key) = (&signed.operation, signed.operation.lane_id());
         let state = if is_member(cx, &operation.caller) {
             None
         } else {
-            // Of an unknown object, and what is passed or far ahead by its seq or its time: nobody runs it.
-            let is_near =
-                |state: &LaneState| operation.seq.0.checked_sub(state.next.0).is_some_and(|ahead| ahead <= AHEAD_MAX);
+            // Of an unknown object, and what is passed or far ahead by its seq or its time: nobody
+            // runs it.
+            let is_near = |state: &LaneState| {
+                operation.seq.0.checked_sub(state.next.0).is_some_and(|ahead| ahead <= AHEAD_MAX)
+            };
             match cx.ledger.lane(&key).filter(is_near) {
                 Some(state) if operation.is_timely(entry_time(cx)) => Some(state),
                 _ => return false,
             }
         };
-        if let Some(Waiting { tokens, .. }) = state.and_then(|_| self.pool.give_way(operation, entry_time(cx))) {
-            tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Err(Unordered::Expired))));
+        if let Some(Waiting { tokens, .. }) =
+            state.and_then(|_| self.pool.give_way(operation, entry_time(cx)))
+        {
+            tokens
+                .into_iter()
+                .for_each(|token| cx.out(Effect::Done(token, Err(Unordered::Expired))));
         }
         let is_new = self.pool.get_mut(&key, operation.seq).is_none()
             && (state.is_none() || cx.ledger.unpaid(&key, agreed_us(cx)).is_none())
@@ -215,9 +249,14 @@ impl Order {
         if self.pool.review(cx.now, |lane| cx.ledger.lane(lane)) {
             self.flush_soon(cx);
         }
-        // The sequencer may lack what waits here. It must get a copy before it is suspected, and a large pool pauses for longer than that.
-        let idle_since = self.pool.waiting_since(entry_time(cx)).map(|since| since.max(self.final_at));
-        if self.pool.start_sweep(cx.now, idle_since.map(|since| since.saturating_add(cx.wait_us(Wait::Resend)))) {
+        // The sequencer may lack what waits here. It must get a copy before it is suspected, and a
+        // large pool pauses for longer than that.
+        let idle_since =
+            self.pool.waiting_since(entry_time(cx)).map(|since| since.max(self.final_at));
+        if self.pool.start_sweep(
+            cx.now,
+            idle_since.map(|since| since.saturating_add(cx.wait_us(Wait::Resend))),
+        ) {
             self.sweep(cx);
         }
         self.send_open_entries(cx);
@@ -254,7 +293,12 @@ impl Order {
 }
 
 /// Why an operation without an outcome here cannot wait in the pool. `state`: that of its lane.
-fn why_not(cx: &Cx<'_>, operation: &Operation, state: Option<LaneState>, time_us: u64) -> Unordered {
+fn why_not(
+    cx: &Cx<'_>,
+    operation: &Operation,
+    state: Option<LaneState>,
+    time_us: u64,
+) -> Unordered {
     let Operation { seq, expires_us, .. } = *operation;
     let next = cx.ledger.next_seq(&operation.lane_id());
     // Outcomes come neither with a fetched state nor back once they are deleted.
@@ -267,7 +311,9 @@ fn why_not(cx: &Cx<'_>, operation: &Operation, state: Option<LaneState>, time_us
         _ if seq < next => unless_forgotten(Unordered::SeqUsed { got: seq, next }),
         None => Unordered::UnknownObject,
         Some(_) if expires_us <= time_us => Unordered::Overdue,
-        Some(_) => Unordered::ExpiresTooLate { ahead_s: expires_us.saturating_sub(time_us) / 1_000_000 },
+        Some(_) => {
+            Unordered::ExpiresTooLate { ahead_s: expires_us.saturating_sub(time_us) / 1_000_000 }
+        }
     }
 }
 
@@ -280,7 +326,10 @@ fn claim(cx: &Cx<'_>, from: ReplicaIndex, operation: &Operation) -> Claim {
 
 /// Whether a key is that of a member: its operations only take a place in the log.
 pub(super) fn is_member(cx: &Cx<'_>, key: &PublicKey) -> bool {
-    cx.id.committee.indices().any(|replica| cx.id.committee.keys(replica).is_some_and(|keys| keys.ed25519 == *key))
+    cx.id
+        .committee
+        .indices()
+        .any(|replica| cx.id.committee.keys(replica).is_some_and(|keys| keys.ed25519 == *key))
 }
 
 /// Operations in as many messages as they need.

@@ -1,4 +1,5 @@
-//! What every member notes of the shard's load: who has used the budget, and who waits for it (protocol.md 9.8).
+//! What every member notes of the shard's load: who has used the budget, and who waits for it
+//! (protocol.md 9.8).
 
 use super::Order;
 use super::delays::Ready;
@@ -9,7 +10,8 @@ use smt_types::LaneId;
 use smt_types::log::{Entry, Item, UPGRADE_STEP};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Objects with due calls, and objects with upgrades, that contend for the budget at a time. The others wait for their turn in the ledger.
+/// Objects with due calls, and objects with upgrades, that contend for the budget at a time. The
+/// others wait for their turn in the ledger.
 pub(super) const TASKS_MAX: usize = 256;
 
 /// With so much in the buckets, in nanoseconds, an honest sequencer lists any item.
@@ -44,8 +46,11 @@ impl Order {
     /// All that could run now.
     fn see(&mut self, cx: &Cx<'_>) -> BTreeMap<Line, Ready> {
         let mut ready: BTreeMap<Line, Ready> = self.pool.ready(entry_time(cx)).collect();
-        let tasks = if cx.is_voting() { cx.ledger.tasks(agreed_us(cx), TASKS_MAX) } else { Vec::new() };
-        ready.extend(tasks.iter().map(|task| (line_of(cx, &task.item), Ready { since: cx.now, lanes: 1 })));
+        let tasks =
+            if cx.is_voting() { cx.ledger.tasks(agreed_us(cx), TASKS_MAX) } else { Vec::new() };
+        ready.extend(
+            tasks.iter().map(|task| (line_of(cx, &task.item), Ready { since: cx.now, lanes: 1 })),
+        );
         self.delays.see(&ready);
         ready
     }
@@ -56,7 +61,8 @@ pub(super) fn entry_time(cx: &Cx<'_>) -> u64 {
     cx.now.max(cx.clocks.last().dense.time_us).max(cx.ledger.budget().time_us)
 }
 
-/// The time of the newest cut or entry. Members judge by this, because one whose own clock is ahead must not depose sequencers.
+/// The time of the newest cut or entry. Members judge by this, because one whose own clock is ahead
+/// must not depose sequencers.
 pub(super) fn agreed_us(cx: &Cx<'_>) -> u64 {
     cx.clocks.cut_us().max(cx.ledger.budget().time_us)
 }
@@ -68,7 +74,10 @@ pub(super) fn needs_cut(cx: &Cx<'_>) -> bool {
 
 /// The share that an item belongs to now, and its kind.
 pub(super) fn line_of(cx: &Cx<'_>, item: &Item) -> Line {
-    (Share::of(item, cx.id.network.limits.prices.is_some(), |lane| cx.ledger.share(lane)), work_of(item))
+    (
+        Share::of(item, cx.id.network.limits.prices.is_some(), |lane| cx.ledger.share(lane)),
+        work_of(item),
+    )
 }
 
 fn work_of(item: &Item) -> Work {
@@ -79,7 +88,8 @@ fn work_of(item: &Item) -> Work {
     }
 }
 
-/// Whether a lane may go on waiting in `share`: that is still its share, and its payer can cover an operation.
+/// Whether a lane may go on waiting in `share`: that is still its share, and its payer can cover an
+/// operation.
 pub(super) fn is_paid(cx: &Cx<'_>, lane: &LaneId, share: Share) -> bool {
     cx.ledger.share(lane) == share && cx.ledger.unpaid(lane, agreed_us(cx)).is_none()
 }

@@ -28,7 +28,8 @@ use std::sync::Arc;
 const OLD_US: u64 = 30_000_000;
 
 impl Order {
-    /// Votes for what may be voted for and makes entries, until nothing is left to do. What is final then goes to the executor.
+    /// Votes for what may be voted for and makes entries, until nothing is left to do. What is
+    /// final then goes to the executor.
     pub(crate) fn go_on(&mut self, cx: &mut Cx<'_>) {
         loop {
             while let Some(vote) = self.next_vote(cx) {
@@ -46,9 +47,11 @@ impl Order {
         self.look(cx);
     }
 
-    // --- the sequencer --------------------------------------------------------------------------------------------
+    // --- the
+    // sequencer --------------------------------------------------------------------------------------------
 
-    /// Puts tasks and ready operations into an entry, if it is this replica's turn and there is room. Entry and own vote are one synced record.
+    /// Puts tasks and ready operations into an entry, if it is this replica's turn and there is
+    /// room. Entry and own vote are one synced record.
     fn make_entry(&mut self, cx: &mut Cx<'_>) -> bool {
         if self.is_flushing || !cx.is_working() || self.is_far_ahead(cx) || needs_cut(cx) {
             return false;
@@ -80,7 +83,10 @@ impl Order {
         // The core has no randomness, but only this replica can compute its signature.
         header.salt = hash(Domain::OperationSeed, &cx.id.signer.sign(&header.seed()).0);
         let signature = cx.id.signer.sign(&header.digest());
-        let entry = Entry { signed: SignedEntryHeader { header, signature }, items: Bounded::truncated(items) };
+        let entry = Entry {
+            signed: SignedEntryHeader { header, signature },
+            items: Bounded::truncated(items),
+        };
         self.hold(cx, &entry);
         self.pace.entry_at = cx.now;
         cx.sync();
@@ -94,15 +100,18 @@ impl Order {
 
     /// How much longer the next entry has to wait, microseconds.
     fn entry_wait_us(&self, cx: &Cx<'_>) -> u64 {
-        let (params, end, last) = (&cx.id.params, self.log.end().position, self.log.last_final().position);
+        let (params, end, last) =
+            (&cx.id.params, self.log.end().position, self.log.last_final().position);
         let for_answers = if end > last && cx.round_trip().is_far() {
-            // Only `OPEN_MAX` may be open, each for one and a half round trips. In a burst, they would make all later operations wait that long.
+            // Only `OPEN_MAX` may be open, each for one and a half round trips. In a burst, they
+            // would make all later operations wait that long.
             cx.round_trip().as_us().saturating_mul(3) / (2 * OPEN_MAX)
         } else {
             let open = self.entries.range(last.saturating_add(1)..);
             pacing::for_answers_us(params, open.map(|(_, entry)| entry.signed.header.count))
         };
-        let for_room = pacing::for_room_us(params, end.saturating_sub(self.log.cut().end.position), UNCUT_MAX);
+        let for_room =
+            pacing::for_room_us(params, end.saturating_sub(self.log.cut().end.position), UNCUT_MAX);
         for_answers.max(for_room).saturating_sub(cx.now.abs_diff(self.pace.entry_at))
     }
 
@@ -117,23 +126,32 @@ impl Order {
         if cx.now < due || !cx.is_working() {
             return;
         }
-        self.again =
-            (cx.now.saturating_add(cx.round_trip().backed_off_us(Wait::Resend, tries)), tries.saturating_add(1));
-        for entry in self.entries.range(last.saturating_add(1)..).map(|(_, entry)| entry.clone()).collect::<Vec<_>>() {
+        self.again = (
+            cx.now.saturating_add(cx.round_trip().backed_off_us(Wait::Resend, tries)),
+            tries.saturating_add(1),
+        );
+        for entry in self
+            .entries
+            .range(last.saturating_add(1)..)
+            .map(|(_, entry)| entry.clone())
+            .collect::<Vec<_>>()
+        {
             let point = Link::of(&entry.signed.header).point;
             let vote = self.stored_votes(cx, point).into_iter().next();
             cx.broadcast(Message::Entry(Box::new(entry.as_ref().clone()), vote.map(Box::new)));
         }
     }
 
-    // --- voters ---------------------------------------------------------------------------------------------------
+    // ---
+    // voters ---------------------------------------------------------------------------------------------------
 
     /// Takes an entry in, and stores it. Returns whether it is held now.
     fn hold(&mut self, cx: &mut Cx<'_>, entry: &Entry) -> bool {
         let link = Link::of(&entry.signed.header);
         let taken = self.log.take(link);
         if let Taken::Twice(other) = taken
-            && let Some(first) = self.entries.get(&link.point.position).filter(|e| e.signed.header.digest() == other)
+            && let Some(first) =
+                self.entries.get(&link.point.position).filter(|e| e.signed.header.digest() == other)
         {
             let pair = Box::new([first.signed.clone(), entry.signed.clone()]);
             cx.record_misbehaviour(Evidence::Entries(pair), link.sequencer);
@@ -147,7 +165,8 @@ impl Order {
         is_held
     }
 
-    /// An entry from the sequencer, or from somebody who was asked. `first`: the sequencer's own vote.
+    /// An entry from the sequencer, or from somebody who was asked. `first`: the sequencer's own
+    /// vote.
     pub(crate) fn on_entry(
         &mut self,
         cx: &mut Cx<'_>,
@@ -167,10 +186,12 @@ impl Order {
                 }
             }
         } else {
-            let is_open = header.term == self.log.cut().term && point.position > self.log.cut().end.position;
+            let is_open =
+                header.term == self.log.cut().term && point.position > self.log.cut().end.position;
             if header.sequencer == cx.me().replica && is_open {
                 cx.lost_record("an entry of the log");
-                // This replica no longer votes, but it still has to execute a cut that holds the entry.
+                // This replica no longer votes, but it still has to execute a cut that holds the
+                // entry.
                 if point.position > wanted.last {
                     return;
                 }
@@ -198,16 +219,27 @@ impl Order {
 
     /// Signs the next vote that this replica may give, and stores it.
     fn next_vote(&mut self, cx: &mut Cx<'_>) -> Option<LogVote> {
-        let (phase, point) = self.log.next_vote().filter(|_| cx.is_working() && !self.is_far_behind(cx))?;
-        let is_unfit = |entry: &Entry| is_old(cx, entry) || needs_cut(cx) || self.overdraws(cx, point.position);
-        let waits = |entry: &Arc<Entry>| waits_for_cut(cx, entry) || (phase == Phase::Prepare && is_unfit(entry));
-        if !self.is_stamped(point.position) || self.entries.get(&point.position).is_some_and(waits) {
+        let (phase, point) =
+            self.log.next_vote().filter(|_| cx.is_working() && !self.is_far_behind(cx))?;
+        let is_unfit = |entry: &Entry| {
+            is_old(cx, entry) || needs_cut(cx) || self.overdraws(cx, point.position)
+        };
+        let waits = |entry: &Arc<Entry>| {
+            waits_for_cut(cx, entry) || (phase == Phase::Prepare && is_unfit(entry))
+        };
+        if !self.is_stamped(point.position) || self.entries.get(&point.position).is_some_and(waits)
+        {
             return None;
         }
-        let (committee, term, replica) = (cx.id.committee.digest(), self.log.cut().term, cx.me().replica);
+        let (committee, term, replica) =
+            (cx.id.committee.digest(), self.log.cut().term, cx.me().replica);
         let mut vote = LogVote { committee, term, point, phase, replica, signature: UNSIGNED };
         vote.signature = cx.id.signer.sign(&vote.digest());
-        cx.write(stored::put(Column::LogVote, stored::log_vote_key(point.position, term, phase), &vote));
+        cx.write(stored::put(
+            Column::LogVote,
+            stored::log_vote_key(point.position, term, phase),
+            &vote,
+        ));
         if phase == Phase::Commit && !planted(Bug::ForgetPrepareVotes) {
             self.store_proof(cx);
         }
@@ -218,14 +250,19 @@ impl Order {
         Some(vote)
     }
 
-    /// Whether the entries up to a position overdraw the byte bucket too far. Items are stored even if the buckets keep them from running, so
-    /// only votes can stop a lying sequencer from filling the disks (rule overdraft).
+    /// Whether the entries up to a position overdraw the byte bucket too far. Items are stored even
+    /// if the buckets keep them from running, so only votes can stop a lying sequencer from filling
+    /// the disks (rule overdraft).
     fn overdraws(&self, cx: &Cx<'_>, position: u64) -> bool {
-        let entries = self.entries.range(cx.ledger.ran().saturating_add(1)..).take_while(|(at, _)| **at <= position);
+        let entries = self
+            .entries
+            .range(cx.ledger.ran().saturating_add(1)..)
+            .take_while(|(at, _)| **at <= position);
         cx.ledger.budget().is_overdrawn_by(entries.map(|(_, entry)| &**entry), &cx.ledger.budgets())
     }
 
-    /// Stores the newest quorum of prepare votes. Every vote that rests on it does so, since liars need not repeat theirs after a restart.
+    /// Stores the newest quorum of prepare votes. Every vote that rests on it does so, since liars
+    /// need not repeat theirs after a restart.
     pub(crate) fn store_proof(&self, cx: &mut Cx<'_>) {
         if let Some(fixed) = self.log.fixed() {
             cx.write(stored::put(Column::LogVote, Vec::new(), fixed));
@@ -238,7 +275,8 @@ impl Order {
         before.zip(self.stamp_at(position)).is_none_or(|(before, after)| after.is_above(before))
     }
 
-    /// Where one more vote is a quorum, only the sequencer needs it: each voter has the sequencer's with the entry.
+    /// Where one more vote is a quorum, only the sequencer needs it: each voter has the sequencer's
+    /// with the entry.
     fn send_vote(&self, cx: &mut Cx<'_>, vote: LogVote) {
         let sequencer = self.log.cut().sequencer;
         if !cx.id.is_pair_enough() {
@@ -265,7 +303,8 @@ impl Order {
         self.go_on(cx);
     }
 
-    /// A vote with our signature that somebody else holds: the store must have it, unless a cut has passed it.
+    /// A vote with our signature that somebody else holds: the store must have it, unless a cut has
+    /// passed it.
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &LogVote) {
         let cut = self.log.cut();
         let is_passed = vote.term < cut.term || vote.point.position <= cut.end.position;
@@ -293,7 +332,10 @@ impl Order {
             Counted::Open => {}
             Counted::Twice(_) => {
                 if let Some(first) = self.log.first_vote(&vote) {
-                    cx.record_misbehaviour(Evidence::LogVotes(Box::new([first, vote])), vote.replica);
+                    cx.record_misbehaviour(
+                        Evidence::LogVotes(Box::new([first, vote])),
+                        vote.replica,
+                    );
                 }
             }
             Counted::Quorum(certificate) => self.note_certificate(certificate),
@@ -302,7 +344,9 @@ impl Order {
 
     fn note_certificate(&mut self, certificate: LogCertificate) {
         let known = self.newest.as_ref().map(|known| (known.term, known.point.position));
-        if certificate.phase == Phase::Commit && known < Some((certificate.term, certificate.point.position)) {
+        if certificate.phase == Phase::Commit
+            && known < Some((certificate.term, certificate.point.position))
+        {
             self.newest = Some(certificate);
         }
     }
@@ -318,9 +362,11 @@ impl Order {
         self.go_on(cx);
     }
 
-    // --- running --------------------------------------------------------------------------------------------------
+    // ---
+    // running --------------------------------------------------------------------------------------------------
 
-    /// The executor has run entries: their clients are answered. Results may be stale, because a job can outlive the state that it was made from.
+    /// The executor has run entries: their clients are answered. Results may be stale, because a
+    /// job can outlive the state that it was made from.
     pub(crate) fn on_results(&mut self, cx: &mut Cx<'_>, results: Results) {
         let Results { id, entries, mut writes, objects } = results;
         if self.backlog.job.take_if(|job| *job == id).is_none() {
@@ -343,13 +389,18 @@ impl Order {
             let Some(operation) = item.signed().map(|signed| &signed.operation) else { continue };
             let key = operation.lane_id();
             let Some(Ran { id, outcome, .. }) = ran else {
-                // A confirmation has no outcome. Other operations without one wait for another entry.
+                // A confirmation has no outcome. Other operations without one wait for another
+                // entry.
                 if !is_member(cx, &operation.caller) && operation.object != Address::default() {
                     self.pool.update(cx.now, &key, cx.ledger.lane(&key));
                     self.pool.unlist(&key, operation.seq);
-                } else if let Some(Waiting { tokens, id, .. }) = self.pool.remove(&key, operation.seq) {
+                } else if let Some(Waiting { tokens, id, .. }) =
+                    self.pool.remove(&key, operation.seq)
+                {
                     let done = Done { id, ordinal, outcome: Ok(Vec::new()) };
-                    tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Ok(done.clone()))));
+                    tokens
+                        .into_iter()
+                        .for_each(|token| cx.out(Effect::Done(token, Ok(done.clone()))));
                 }
                 continue;
             };
@@ -360,12 +411,16 @@ impl Order {
                 } else {
                     Err(Unordered::SeqUsed { got: waiting.signed.operation.seq, next })
                 };
-                waiting.tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, done.clone())));
+                waiting
+                    .tokens
+                    .into_iter()
+                    .for_each(|token| cx.out(Effect::Done(token, done.clone())));
             }
         }
     }
 
-    // --- cuts -----------------------------------------------------------------------------------------------------
+    // ---
+    // cuts -----------------------------------------------------------------------------------------------------
 
     /// A cut is decided. Whether all entries up to the end of its log are here and have run.
     pub(crate) fn cover(&mut self, cx: &mut Cx<'_>, value: &CutValue) -> bool {
@@ -378,7 +433,8 @@ impl Order {
         is_here && cx.ledger.ran() >= value.log.end.position
     }
 
-    /// A cut has been executed: another sequencer may go on. What the old one had not finished waits again.
+    /// A cut has been executed: another sequencer may go on. What the old one had not finished
+    /// waits again.
     pub(crate) fn execute(&mut self, cx: &mut Cx<'_>, value: &CutValue) {
         let (before, after) = (*self.log.cut(), value.log);
         // All of it is here: the cut could not have been executed otherwise.
@@ -416,7 +472,9 @@ impl Order {
     }
 }
 
-/// Whether an entry is stamped long before the newest cut. A lying sequencer must not keep deadlines from passing (rule recent).
+/// Whether an entry is stamped long before the newest cut. A lying sequencer must not keep
+/// deadlines from passing (rule recent).
 fn is_old(cx: &Cx<'_>, entry: &Entry) -> bool {
-    cx.clocks.cut_us().saturating_sub(entry.signed.header.dense.time_us) > OLD_US.saturating_add(cx.id.params.epoch_us)
+    cx.clocks.cut_us().saturating_sub(entry.signed.header.dense.time_us)
+        > OLD_US.saturating_add(cx.id.params.epoch_us)
 }

@@ -1,11 +1,13 @@
 //! Operations that wait to be run. Every member keeps them: the next sequencer has them already.
 //!
-//! Members suspect a sequencer that lets operations wait. So an operation counts as waiting only if the sequencer can surely run it: it is
-//! the next of its lane, its object is open, and it is timely by any honest clock ([`Lane::is_waiting`]). Operations that nobody
-//! can pay for are taken out long before that matters ([`Pool::unpaid`]).
+//! Members suspect a sequencer that lets operations wait. So an operation counts as waiting only if
+//! the sequencer can surely run it: it is the next of its lane, its object is open, and it is
+//! timely by any honest clock ([`Lane::is_waiting`]). Operations that nobody can pay for are taken
+//! out long before that matters ([`Pool::unpaid`]).
 //!
-//! Each member may fill an equal portion of the pool. When its portion is full, the share that holds most of it for its weight has to give up
-//! its newest operation. So no flood crowds out the operations of a share that holds less.
+//! Each member may fill an equal portion of the pool. When its portion is full, the share that
+//! holds most of it for its weight has to give up its newest operation. So no flood crowds out the
+//! operations of a share that holds less.
 
 use super::delays::Ready;
 use super::shares::{Line, Work};
@@ -18,18 +20,21 @@ use smt_types::clock::MAX_DRIFT_US;
 use smt_types::{LaneId, Operation, OperationId, ReplicaIndex, Seq, SignedOperation};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Most slots in the pool. An operation takes one for each [`SLOT_BYTES`] of its arguments, so they bound both operations and bytes.
+/// Most slots in the pool. An operation takes one for each [`SLOT_BYTES`] of its arguments, so they
+/// bound both operations and bytes.
 const POOL_MAX: usize = 16_384;
 const SLOT_BYTES: usize = 8 << 10;
 
-/// One part in so many of a member's portion is for operations that others have to come before. Those may never come.
+/// One part in so many of a member's portion is for operations that others have to come before.
+/// Those may never come.
 const EARLY_PART: usize = 4;
 
 /// Slots for such operations that a share may hold even if others have used that part up.
 const EARLY_MIN: usize = 16;
 
-/// How often every operation is sent again, and how many of each share after that. Others follow as these run. Each copy costs its
-/// receivers a signature check, and under load they have the operation already.
+/// How often every operation is sent again, and how many of each share after that. Others follow as
+/// these run. Each copy costs its receivers a signature check, and under load they have the
+/// operation already.
 const TRIES_ALL: u32 = 2;
 const AGAIN_MAX: usize = 16;
 
@@ -39,7 +44,8 @@ const KEEP_US: u64 = 20_000_000;
 /// How far the sequencer's time may be from this replica's, microseconds.
 const MARGIN_US: u64 = 2 * MAX_DRIFT_US;
 
-/// Pause between two sweeps of the pool for each operation in it, microseconds. Sweeps then take about 2 % of a core at any size.
+/// Pause between two sweeps of the pool for each operation in it, microseconds. Sweeps then take
+/// about 2 % of a core at any size.
 const SWEEP_US: u64 = 32;
 
 /// An operation that waits.
@@ -70,13 +76,15 @@ fn slots(signed: &SignedOperation) -> usize {
 /// The operations of one lane.
 #[derive(Clone, Debug)]
 struct Lane {
-    /// What the ledger last said of it. `None` for a member's own operations, which only take a place in the log, in any order.
+    /// What the ledger last said of it. `None` for a member's own operations, which only take a
+    /// place in the log, in any order.
     state: Option<LaneState>,
     share: Share,
     operations: BTreeMap<Seq, Waiting>,
     /// Where the search for an operation to list goes on; `None` to begin at the first.
     resume: Option<Seq>,
-    /// Since when its next operation is here, and its object open. Only [`Pool::set_ready`] changes it.
+    /// Since when its next operation is here, and its object open. Only [`Pool::set_ready`] changes
+    /// it.
     ready_since: Option<u64>,
     /// Its place in its share's line.
     place: Option<u64>,
@@ -85,10 +93,12 @@ struct Lane {
 }
 
 impl Lane {
-    /// Moves `resume` to the first operation that no entry names. Returns whether that one can run after those before it.
+    /// Moves `resume` to the first operation that no entry names. Returns whether that one can run
+    /// after those before it.
     fn find_unlisted(&mut self, time_us: u64) -> bool {
         let Some(state) = self.state else {
-            // Peers judge the sequencer by the oldest, and a lying member can always send one with a lower seq.
+            // Peers judge the sequencer by the oldest, and a lying member can always send one with
+            // a lower seq.
             let unlisted = self.operations.iter().filter(|(_, waiting)| !waiting.is_listed);
             self.resume = unlisted.min_by_key(|(_, waiting)| waiting.number).map(|(seq, _)| *seq);
             return self.resume.is_some();
@@ -107,9 +117,12 @@ impl Lane {
         false
     }
 
-    /// Whether the sequencer is to blame if its next operation does not run. `time_us`: the shard's time here.
+    /// Whether the sequencer is to blame if its next operation does not run. `time_us`: the shard's
+    /// time here.
     fn is_waiting(&self, time_us: u64) -> bool {
-        let (Some(state), Some(first)) = (self.state, self.operations.values().next()) else { return true };
+        let (Some(state), Some(first)) = (self.state, self.operations.values().next()) else {
+            return true;
+        };
         let (early, late) = (time_us.saturating_sub(MARGIN_US), time_us.saturating_add(MARGIN_US));
         let operation = &first.signed.operation;
         operation.is_timely(early) && operation.is_timely(late) && state.until_us > late
@@ -192,7 +205,8 @@ impl Portion {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pool {
     lanes: BTreeMap<LaneId, Lane>,
-    /// For each share, the lanes that may have operations for the next entry, by place. They take turns.
+    /// For each share, the lanes that may have operations for the next entry, by place. They take
+    /// turns.
     lines: BTreeMap<Share, BTreeMap<u64, LaneId>>,
     /// For each share, the lanes whose next operation could run, by their `ready_since`.
     ready: BTreeMap<Share, BTreeSet<(u64, LaneId)>>,
@@ -211,9 +225,16 @@ impl Pool {
     }
 
     /// Whether an operation finds a place. `state`: that of its lane, none for a member's own.
-    pub(crate) fn has_room(&self, claim: &Claim, key: &LaneId, seq: Seq, state: Option<LaneState>) -> bool {
+    pub(crate) fn has_room(
+        &self,
+        claim: &Claim,
+        key: &LaneId,
+        seq: Seq,
+        state: Option<LaneState>,
+    ) -> bool {
         let Some(portion) = self.portions.get(&claim.from) else { return true };
-        let may_be_early = portion.early < claim.portion_max() / EARLY_PART || portion.count(&claim.share) < EARLY_MIN;
+        let may_be_early = portion.early < claim.portion_max() / EARLY_PART
+            || portion.count(&claim.share) < EARLY_MIN;
         (portion.all < claim.portion_max() || portion.yields_to(claim))
             && (may_be_early || self.is_in_turn(key, seq, state))
     }
@@ -221,7 +242,9 @@ impl Pool {
     fn is_in_turn(&self, key: &LaneId, seq: Seq, state: Option<LaneState>) -> bool {
         let before = seq.0.checked_sub(1).map(Seq);
         let before = before.and_then(|before| self.lanes.get(key)?.operations.get(&before));
-        state.is_none_or(|state| state.is_open && (state.next == seq || before.is_some_and(|before| before.is_in_turn)))
+        state.is_none_or(|state| {
+            state.is_open && (state.next == seq || before.is_some_and(|before| before.is_in_turn))
+        })
     }
 
     /// The operation that waits at a seq.
@@ -244,13 +267,15 @@ impl Pool {
         // A lane whose share has changed stays in the old one until the next sweep takes it out.
         let share = self.lanes.get(&signed.operation.lane_id()).map_or(share, |lane| lane.share);
         let operation = &signed.operation;
-        let (key, seq, id, number) = (operation.lane_id(), operation.seq, operation.id(), self.arrived);
+        let (key, seq, id, number) =
+            (operation.lane_id(), operation.seq, operation.id(), self.arrived);
         if state.is_some() {
             self.update(now, &key, state);
         }
         let is_in_turn = self.is_in_turn(&key, seq, state);
         let portion = self.portions.entry(from).or_default();
-        (portion.all, portion.early) = (portion.all.saturating_add(taken), portion.early.saturating_add(taken));
+        (portion.all, portion.early) =
+            (portion.all.saturating_add(taken), portion.early.saturating_add(taken));
         portion.change(share, |holding| {
             (holding.weight, holding.slots) = (weight, holding.slots.saturating_add(taken));
             holding.operations.insert(number, (key, seq));
@@ -266,7 +291,8 @@ impl Pool {
             is_set_aside: false,
         };
         let lane = self.lanes.entry(key).or_insert(new);
-        let becomes_ready = lane.ready_since.is_none() && state.is_none_or(|state| state.is_open && state.next == seq);
+        let becomes_ready = lane.ready_since.is_none()
+            && state.is_none_or(|state| state.is_open && state.next == seq);
         let waiting = Waiting {
             signed,
             id,
@@ -290,12 +316,16 @@ impl Pool {
         displaced
     }
 
-    /// Displaces operations until the claim's portion has a free slot, if the claim has the right to that.
+    /// Displaces operations until the claim's portion has a free slot, if the claim has the right
+    /// to that.
     fn make_room(&mut self, claim: &Claim) -> Vec<Waiting> {
-        let may_displace = self.portions.get(&claim.from).is_some_and(|portion| portion.yields_to(claim));
+        let may_displace =
+            self.portions.get(&claim.from).is_some_and(|portion| portion.yields_to(claim));
         let displace = || {
-            let full =
-                self.portions.get(&claim.from).filter(|portion| may_displace && portion.all >= claim.portion_max());
+            let full = self
+                .portions
+                .get(&claim.from)
+                .filter(|portion| may_displace && portion.all >= claim.portion_max());
             let (key, seq) = full?.next_to_go()?;
             self.stall(&key, seq);
             self.remove(&key, seq)
@@ -304,7 +334,9 @@ impl Pool {
     }
 
     fn set_ready(&mut self, key: &LaneId, since: Option<u64>) {
-        let Some(lane) = self.lanes.get_mut(key).filter(|lane| lane.ready_since != since) else { return };
+        let Some(lane) = self.lanes.get_mut(key).filter(|lane| lane.ready_since != since) else {
+            return;
+        };
         let ready = self.ready.entry(lane.share).or_default();
         if let Some(before) = std::mem::replace(&mut lane.ready_since, since) {
             ready.remove(&(before, *key));
@@ -317,7 +349,9 @@ impl Pool {
 
     /// Takes note of what the ledger says of a caller's lane. `None`: its object is gone.
     pub(crate) fn update(&mut self, now: u64, key: &LaneId, state: Option<LaneState>) {
-        let Some(Lane { state: Some(known), operations, .. }) = self.lanes.get_mut(key) else { return };
+        let Some(Lane { state: Some(known), operations, .. }) = self.lanes.get_mut(key) else {
+            return;
+        };
         let state = state.unwrap_or(LaneState { is_open: false, ..*known });
         let before = std::mem::replace(known, state);
         if (state.next, state.is_open) == (before.next, before.is_open) {
@@ -335,9 +369,13 @@ impl Pool {
         }
     }
 
-    /// Takes note of objects that have closed or opened. Asks the ledger once for each object, and for each lane of those.
-    /// Returns whether there were any.
-    pub(crate) fn review(&mut self, now: u64, state: impl Fn(&LaneId) -> Option<LaneState>) -> bool {
+    /// Takes note of objects that have closed or opened. Asks the ledger once for each object, and
+    /// for each lane of those. Returns whether there were any.
+    pub(crate) fn review(
+        &mut self,
+        now: u64,
+        state: impl Fn(&LaneId) -> Option<LaneState>,
+    ) -> bool {
         let (mut last, mut changed) = (None, Vec::new());
         for (key, known) in self.lanes.iter().filter_map(|(key, lane)| Some((key, lane.state?))) {
             let is_open = match last {
@@ -391,29 +429,41 @@ impl Pool {
                 holding.operations.remove(&waiting.number);
             });
             portion.all = portion.all.saturating_sub(taken);
-            portion.early = portion.early.saturating_sub(if waiting.is_in_turn { 0 } else { taken });
+            portion.early =
+                portion.early.saturating_sub(if waiting.is_in_turn { 0 } else { taken });
         }
         Some(waiting)
     }
 
     /// An operation has run in a lane, which is in this state now. Takes out those up to its `seq`.
-    pub(crate) fn passed(&mut self, now: u64, key: &LaneId, seq: Seq, state: Option<LaneState>) -> Vec<Waiting> {
+    pub(crate) fn passed(
+        &mut self,
+        now: u64,
+        key: &LaneId,
+        seq: Seq,
+        state: Option<LaneState>,
+    ) -> Vec<Waiting> {
         let Some(lane) = self.lanes.get(key) else { return Vec::new() };
         let old: Vec<Seq> = lane.operations.range(..=seq).map(|(seq, _)| *seq).collect();
         self.update(now, key, state);
-        // A replica that catches up may learn at once that it has run and that its lane is forgotten.
+        // A replica that catches up may learn at once that it has run and that its lane is
+        // forgotten.
         if state.is_some_and(|state| state.next <= seq) {
             self.stall(key, seq);
         }
         old.into_iter().filter_map(|seq| self.remove(key, seq)).collect()
     }
 
-    /// Takes out the operation at the seq of `rival` if that one is about to expire, and `rival` is not. Otherwise a caller could keep the
-    /// sequencer's place taken with operations that expire at once, while the other members wait for `rival`.
+    /// Takes out the operation at the seq of `rival` if that one is about to expire, and `rival` is
+    /// not. Otherwise a caller could keep the sequencer's place taken with operations that expire
+    /// at once, while the other members wait for `rival`.
     pub(crate) fn give_way(&mut self, rival: &Operation, time_us: u64) -> Option<Waiting> {
         let (key, soon_us) = (rival.lane_id(), time_us.saturating_add(MARGIN_US / 2));
         let held = self.get_mut(&key, rival.seq)?;
-        if held.is_listed || held.signed.operation.expires_us > soon_us || rival.expires_us <= soon_us {
+        if held.is_listed
+            || held.signed.operation.expires_us > soon_us
+            || rival.expires_us <= soon_us
+        {
             return None;
         }
         self.stall(&key, rival.seq);
@@ -438,7 +488,9 @@ impl Pool {
 
     fn leave_line(&mut self, key: &LaneId) {
         let Some(lane) = self.lanes.get_mut(key) else { return };
-        let (Some(place), Some(line)) = (lane.place.take(), self.lines.get_mut(&lane.share)) else { return };
+        let (Some(place), Some(line)) = (lane.place.take(), self.lines.get_mut(&lane.share)) else {
+            return;
+        };
         line.remove(&place);
         if line.is_empty() {
             self.lines.remove(&lane.share);
@@ -455,7 +507,10 @@ impl Pool {
 
     /// A new term begins: none of its entries names any of them.
     pub(crate) fn unlist_all(&mut self) {
-        self.lanes.values_mut().flat_map(|lane| lane.operations.values_mut()).for_each(|w| w.is_listed = false);
+        self.lanes
+            .values_mut()
+            .flat_map(|lane| lane.operations.values_mut())
+            .for_each(|w| w.is_listed = false);
         let keys: Vec<LaneId> = self.lanes.keys().copied().collect();
         keys.into_iter().for_each(|key| self.line_up(key));
     }
@@ -474,7 +529,8 @@ impl Pool {
         self.lines.get(share)?.values().next().copied()
     }
 
-    /// Whether a share has an operation for an entry of the time `time_us`. `state`: a lane in the live state.
+    /// Whether a share has an operation for an entry of the time `time_us`. `state`: a lane in the
+    /// live state.
     pub(crate) fn has_ready(
         &mut self,
         share: &Share,
@@ -512,11 +568,16 @@ impl Pool {
         false
     }
 
-    /// Takes out the operations of the lanes that are not paid for in their shares. Also returns whether a lane that was set aside can go on.
-    pub(crate) fn unpaid(&mut self, is_paid: impl Fn(&LaneId, Share) -> bool) -> (Vec<Waiting>, bool) {
+    /// Takes out the operations of the lanes that are not paid for in their shares. Also returns
+    /// whether a lane that was set aside can go on.
+    pub(crate) fn unpaid(
+        &mut self,
+        is_paid: impl Fn(&LaneId, Share) -> bool,
+    ) -> (Vec<Waiting>, bool) {
         let (mut unpaid, mut resumed, mut last) = (Vec::new(), Vec::new(), None);
         for (key, lane) in self.lanes.iter_mut().filter(|(_, lane)| lane.state.is_some()) {
-            // Asking the ledger takes as long as all the rest of a sweep, and a caller's lanes are neighbours with the same answer.
+            // Asking the ledger takes as long as all the rest of a sweep, and a caller's lanes are
+            // neighbours with the same answer.
             let question = (LaneId { lane: 0, ..*key }, lane.share);
             let is_paid = match last {
                 Some((asked, answer)) if asked == question => answer,
@@ -534,7 +595,8 @@ impl Pool {
         (self.take_out(unpaid), !resumed.is_empty())
     }
 
-    /// Lists the operation that [`Pool::has_ready`] has just found. Its lane goes to the end of the line.
+    /// Lists the operation that [`Pool::has_ready`] has just found. Its lane goes to the end of the
+    /// line.
     pub(crate) fn take(&mut self, share: &Share) -> Option<SignedOperation> {
         let key = self.first_lane(share)?;
         self.leave_line(&key);
@@ -556,33 +618,42 @@ impl Pool {
 
     /// The one of a share's ready lanes by which the sequencer is judged.
     fn oldest(&self, lanes: &BTreeSet<(u64, LaneId)>, time_us: u64) -> Option<(u64, LaneId)> {
-        lanes.iter().copied().find(|(_, key)| self.lanes.get(key).is_some_and(|lane| lane.is_waiting(time_us)))
+        lanes
+            .iter()
+            .copied()
+            .find(|(_, key)| self.lanes.get(key).is_some_and(|lane| lane.is_waiting(time_us)))
     }
 
-    /// Since when the oldest operation has waited that could be run. `time_us`: the shard's time here.
+    /// Since when the oldest operation has waited that could be run. `time_us`: the shard's time
+    /// here.
     pub(crate) fn waiting_since(&self, time_us: u64) -> Option<u64> {
         self.ready(time_us).map(|(_, ready)| ready.since).min()
     }
 
-    /// Whether it is time for a sweep: [`Pool::expired`], [`Pool::unpaid`] and [`Pool::again`], which read every operation.
-    /// The first call from `urgent_at` on starts one even during the pause.
+    /// Whether it is time for a sweep: [`Pool::expired`], [`Pool::unpaid`] and [`Pool::again`],
+    /// which read every operation. The first call from `urgent_at` on starts one even during the
+    /// pause.
     pub(crate) fn start_sweep(&mut self, now: u64, urgent_at: Option<u64>) -> bool {
-        let is_due = now >= self.sweep_at || urgent_at.is_some_and(|at| self.swept_at < at && at <= now);
+        let is_due =
+            now >= self.sweep_at || urgent_at.is_some_and(|at| self.swept_at < at && at <= now);
         if is_due {
             self.swept_at = now;
-            self.sweep_at = now.saturating_add(SWEEP_US.saturating_mul(u64::try_from(self.count).unwrap_or(0)));
+            self.sweep_at =
+                now.saturating_add(SWEEP_US.saturating_mul(u64::try_from(self.count).unwrap_or(0)));
         }
         is_due
     }
 
-    /// Operations to be sent again: those of this replica's clients, and those of others that could be run. A liar may send much that never could.
+    /// Operations to be sent again: those of this replica's clients, and those of others that could
+    /// be run. A liar may send much that never could.
     pub(crate) fn again(
         &mut self,
         now: u64,
         round_trip: RoundTrip,
         me: ReplicaIndex,
     ) -> (Vec<SignedOperation>, Vec<SignedOperation>) {
-        let (mut own, mut others, mut old) = (Vec::new(), Vec::new(), BTreeMap::<Share, usize>::new());
+        let (mut own, mut others, mut old) =
+            (Vec::new(), Vec::new(), BTreeMap::<Share, usize>::new());
         // The oldest first, or a caller could choose lanes that always come before another's.
         let mut lanes: Vec<&mut Lane> = self.lanes.values_mut().collect();
         lanes.sort_by_key(|lane| lane.ready_since);
@@ -593,12 +664,14 @@ impl Pool {
                     *count = count.saturating_add(usize::from(waiting.is_in_turn));
                     !waiting.is_in_turn || *count > AGAIN_MAX
                 };
-                // Only a copy that is sent counts as a try, or an operation's turn could come in the middle of a long backoff.
+                // Only a copy that is sent counts as a try, or an operation's turn could come in
+                // the middle of a long backoff.
                 if is_left_out || waiting.due > now || (waiting.from != me && !waiting.is_in_turn) {
                     continue;
                 }
                 waiting.tries = waiting.tries.saturating_add(1);
-                waiting.due = now.saturating_add(round_trip.backed_off_us(Wait::Resend, waiting.tries));
+                waiting.due =
+                    now.saturating_add(round_trip.backed_off_us(Wait::Resend, waiting.tries));
                 if waiting.from == me {
                     own.push(waiting.signed.clone());
                 } else {
@@ -609,21 +682,29 @@ impl Pool {
         (own, others)
     }
 
-    /// Takes out what has waited for too long, and what has expired by the shard's time. The oldest operation of each share stays until it
-    /// expires, because under load it can take longer than [`KEEP_US`] to show that the sequencer leaves it out.
+    /// Takes out what has waited for too long, and what has expired by the shard's time. The oldest
+    /// operation of each share stays until it expires, because under load it can take longer than
+    /// [`KEEP_US`] to show that the sequencer leaves it out.
     pub(crate) fn expired(&mut self, now: u64, time_us: u64) -> Vec<Waiting> {
         let oldest: BTreeSet<LaneId> =
             self.ready.values().filter_map(|lanes| Some(self.oldest(lanes, time_us)?.1)).collect();
         let mut old = Vec::new();
         for (key, lane) in &self.lanes {
             let kept = lane.state.filter(|_| oldest.contains(key)).map(|state| state.next);
-            let has_expired =
-                |waiting: &Waiting| lane.state.is_some() && waiting.signed.operation.expires_us <= time_us;
+            let has_expired = |waiting: &Waiting| {
+                lane.state.is_some() && waiting.signed.operation.expires_us <= time_us
+            };
             let is_stale = |waiting: &Waiting| {
-                now >= waiting.since.saturating_add(KEEP_US) && Some(waiting.signed.operation.seq) != kept
+                now >= waiting.since.saturating_add(KEEP_US)
+                    && Some(waiting.signed.operation.seq) != kept
             };
             let is_old = |waiting: &Waiting| is_stale(waiting) || has_expired(waiting);
-            old.extend(lane.operations.iter().filter(|(_, waiting)| is_old(waiting)).map(|(seq, _)| (*key, *seq)));
+            old.extend(
+                lane.operations
+                    .iter()
+                    .filter(|(_, waiting)| is_old(waiting))
+                    .map(|(seq, _)| (*key, *seq)),
+            );
         }
         self.take_out(old)
     }
@@ -637,12 +718,18 @@ impl Pool {
         operations.into_iter().filter_map(remove).collect()
     }
 
-    /// The operation at `seq` cannot run now. Nor can those behind it, so the sequencer is not to blame for their wait.
+    /// The operation at `seq` cannot run now. Nor can those behind it, so the sequencer is not to
+    /// blame for their wait.
     fn stall(&mut self, key: &LaneId, seq: Seq) {
-        let lane = self.lanes.get_mut(key).filter(|lane| lane.state.is_some() && !planted(Bug::StormOfCuts));
+        let lane = self
+            .lanes
+            .get_mut(key)
+            .filter(|lane| lane.state.is_some() && !planted(Bug::StormOfCuts));
         let Some(lane) = lane else { return };
         lane.resume = None;
-        for (_, waiting) in lane.operations.range_mut(seq..).take_while(|(_, waiting)| waiting.is_in_turn) {
+        for (_, waiting) in
+            lane.operations.range_mut(seq..).take_while(|(_, waiting)| waiting.is_in_turn)
+        {
             waiting.is_in_turn = false;
             if let Some(portion) = self.portions.get_mut(&waiting.from) {
                 portion.early = portion.early.saturating_add(slots(&waiting.signed));

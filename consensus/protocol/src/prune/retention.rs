@@ -1,14 +1,17 @@
-//! How many epochs a replica keeps: a number of them, or those in which it has written a number of bytes.
+//! How many epochs a replica keeps: a number of them, or those in which it has written a number of
+//! bytes.
 //!
-//! The bytes are counted as they are written, not read off the disk. A store frees space long after a deletion, so a rule that deleted until
-//! the files are small enough would always delete too much.
+//! The bytes are counted as they are written, not read off the disk. A store frees space long after
+//! a deletion, so a rule that deleted until the files are small enough would always delete too
+//! much.
 
 use super::RETAINED_MIN;
 use crate::ports::{Column, Reader, Write};
 use crate::stored;
 use smt_types::{Canonical, Epoch};
 
-/// Spans that are told apart. So less than a hundredth of the bytes goes too early, unless one epoch has more.
+/// Spans that are told apart. So less than a hundredth of the bytes goes too early, unless one
+/// epoch has more.
 const SPANS_MAX: usize = 256;
 
 /// Key in [`Column::Kept`] of the spans.
@@ -24,10 +27,12 @@ pub struct Retention {
 }
 
 impl Retention {
-    /// The number of epochs to keep now, as [`Horizon::new`](super::Horizon::new) takes it: at least [`RETAINED_MIN`], or 0 without a limit.
+    /// The number of epochs to keep now, as [`Horizon::new`](super::Horizon::new) takes it: at
+    /// least [`RETAINED_MIN`], or 0 without a limit.
     #[must_use]
     pub fn epochs(&self, written: &Written, decided: Epoch) -> u64 {
-        let by_bytes = (self.bytes > 0).then(|| decided.0.saturating_sub(written.first_within(self.bytes).0));
+        let by_bytes =
+            (self.bytes > 0).then(|| decided.0.saturating_sub(written.first_within(self.bytes).0));
         let limits = by_bytes.into_iter().chain((self.epochs > 0).then_some(self.epochs));
         limits.min().map_or(0, |epochs| epochs.max(RETAINED_MIN))
     }
@@ -41,14 +46,17 @@ pub struct Written {
 }
 
 impl Written {
-    /// What a store has recorded. Without a record, its `bytes` are taken to be spread evenly over its epochs up to `decided`.
+    /// What a store has recorded. Without a record, its `bytes` are taken to be spread evenly over
+    /// its epochs up to `decided`.
     #[must_use]
     pub fn restore(reader: &dyn Reader, decided: Epoch, bytes: u64) -> Written {
-        let stored = reader.get(Column::Kept, WRITTEN).and_then(|row| Vec::from_bytes(&row, row.len()).ok());
+        let stored =
+            reader.get(Column::Kept, WRITTEN).and_then(|row| Vec::from_bytes(&row, row.len()).ok());
         let evenly = || {
             const SPANS: u64 = SPANS_MAX as u64;
             let epochs = decided.0.saturating_sub(stored::pruned(reader).0);
-            let end = |later: u64| Epoch(decided.0.saturating_sub(epochs.saturating_mul(later) / SPANS));
+            let end =
+                |later: u64| Epoch(decided.0.saturating_sub(epochs.saturating_mul(later) / SPANS));
             (0..SPANS).rev().map(|later| (end(later), bytes / SPANS)).collect()
         };
         Written { spans: stored.unwrap_or_else(evenly) }
@@ -91,7 +99,8 @@ impl Written {
         self.spans.drain(..old).map(|(_, bytes)| bytes).fold(0, u64::saturating_add)
     }
 
-    /// The first epoch from which on at most `limit` bytes were written; 0 if all that are counted fit.
+    /// The first epoch from which on at most `limit` bytes were written; 0 if all that are counted
+    /// fit.
     fn first_within(&self, limit: u64) -> Epoch {
         let mut sum = 0u64;
         let too_much = self.spans.iter().rev().find(|(_, bytes)| {
@@ -108,9 +117,12 @@ mod tests {
 
     #[test]
     fn the_bytes_that_are_kept_stay_just_below_the_limit_but_for_the_last_epochs() {
-        let (retention, mut written) = (Retention { epochs: 0, bytes: 100_000 }, Written::default());
+        let (retention, mut written) =
+            (Retention { epochs: 0, bytes: 100_000 }, Written::default());
         let mut first = 0;
-        for (epochs, bytes, kept) in [(1..=3_000, 100, 990..=1_000), (3_001..=3_100, 50_000, 64..=64)] {
+        for (epochs, bytes, kept) in
+            [(1..=3_000, 100, 990..=1_000), (3_001..=3_100, 50_000, 64..=64)]
+        {
             let last = *epochs.end();
             for epoch in epochs {
                 written.add(Epoch(epoch), bytes);

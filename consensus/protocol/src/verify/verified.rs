@@ -51,7 +51,8 @@ impl Deref for VerifiedMessage {
     }
 }
 
-/// The ids and slots of a batch's payments, in its order. Each takes a hash, so they are computed once and passed on.
+/// The ids and slots of a batch's payments, in its order. Each takes a hash, so they are computed
+/// once and passed on.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct BatchPayments {
     pub(crate) ids: Vec<PaymentId>,
@@ -63,7 +64,11 @@ pub(crate) struct BatchPayments {
 impl BatchPayments {
     /// Hashes the payments of a batch, and verifies nothing.
     pub(crate) fn of(batch: &Batch) -> BatchPayments {
-        let (ids, slots) = batch.payments.iter().map(|signed| (signed.payment.id(), signed.payment.slot())).unzip();
+        let (ids, slots) = batch
+            .payments
+            .iter()
+            .map(|signed| (signed.payment.id(), signed.payment.slot()))
+            .unzip();
         BatchPayments { ids, slots, are_verified: false }
     }
 }
@@ -116,7 +121,8 @@ pub enum Refused {
     /// Meant for another network, shard or committee.
     #[error("{0} is of another network, shard or committee")]
     Foreign(&'static str),
-    /// Names a committee that is not known here. Its sender may be honest, and is asked for hand-overs ([`Roster::ask`](crate::Roster::ask)).
+    /// Names a committee that is not known here. Its sender may be honest, and is asked for
+    /// hand-overs ([`Roster::ask`](crate::Roster::ask)).
     #[error("{0} names a committee that is not known here")]
     Unknown(&'static str),
     /// Of a committee that has closed. Its sender may be honest and behind.

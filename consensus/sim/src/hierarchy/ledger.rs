@@ -1,7 +1,7 @@
 //! A random ledger, as its headers tell it: shards that pay each other, cut by cut.
 //!
-//! No payments, no committees at work: only what a hierarchy sees. Each header is stamped above those whose credits it consumes, as
-//! committees do it.
+//! No payments, no committees at work: only what a hierarchy sees. Each header is stamped above
+//! those whose credits it consumes, as committees do it.
 
 use crate::keys::{StandIn, replica_keys};
 use crate::random::Random;
@@ -12,8 +12,8 @@ use smt_types::crypto::Field;
 use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
 use smt_types::hierarchy::{Tree, global_root};
 use smt_types::{
-    Amount, Bounded, Committee, DenseTime, Digest, Epoch, Lamport, NetworkId, ReplicaIndex, ShardAddress,
-    SnapshotHeader,
+    Amount, Bounded, Committee, DenseTime, Digest, Epoch, Lamport, NetworkId, ReplicaIndex,
+    ShardAddress, SnapshotHeader,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -109,9 +109,17 @@ impl Ledger {
                 inbox.push(Outbox { at, epoch: certified.header.epoch, sent: change.sent });
             }
             headers.push(Issued { made: now, at, certified });
-            let length = if plan.is_wild { random.between(EPOCH_US / 3, EPOCH_US * 5 / 2) } else { EPOCH_US };
+            let length = if plan.is_wild {
+                random.between(EPOCH_US / 3, EPOCH_US * 5 / 2)
+            } else {
+                EPOCH_US
+            };
             // Cuts begin at multiples of an epoch, a little late.
-            let due = if plan.is_wild { now + length } else { (now / EPOCH_US + 1) * length + random.below(20_000) };
+            let due = if plan.is_wild {
+                now + length
+            } else {
+                (now / EPOCH_US + 1) * length + random.below(20_000)
+            };
             next.insert((due.max(at + 1), number));
         }
         Ledger { network, headers }
@@ -131,7 +139,13 @@ impl Ledger {
 
 impl Shard {
     /// The next header.
-    fn cut(&mut self, now: u64, number: usize, plan: &Plan, random: &mut Random) -> CertifiedHeader {
+    fn cut(
+        &mut self,
+        now: u64,
+        number: usize,
+        plan: &Plan,
+        random: &mut Random,
+    ) -> CertifiedHeader {
         let own = self.header.shard;
         let mut touched = BTreeSet::new();
         let mut supply = self.header.supply.0;
@@ -154,7 +168,8 @@ impl Shard {
         let others = u64::from(ShardAddress::count(plan.level)) - 1;
         for _ in 0..plan.payments.min(others as usize) {
             let other = (number as u64 + 1 + random.below(others)) % (others + 1);
-            let peer = ShardAddress::new(plan.level, other as u32).expect("below the number of shards");
+            let peer =
+                ShardAddress::new(plan.level, other as u32).expect("below the number of shards");
             let amount = random.between(1, 1_000).min(supply);
             let channel = self.sent.entry(peer).or_default();
             (channel.count, channel.sum) = (channel.count + 1, channel.sum + u128::from(amount));
@@ -162,8 +177,9 @@ impl Shard {
             supply -= amount;
             touched.insert(peer);
         }
-        let channel =
-            |map: &BTreeMap<ShardAddress, Channel>, peer: &ShardAddress| map.get(peer).copied().unwrap_or_default();
+        let channel = |map: &BTreeMap<ShardAddress, Channel>, peer: &ShardAddress| {
+            map.get(peer).copied().unwrap_or_default()
+        };
         let change = |peer: &ShardAddress| LinkChange {
             peer: *peer,
             sent: channel(&self.sent, peer),
@@ -171,7 +187,11 @@ impl Shard {
         };
         let changes = LinkChanges(Bounded::truncated(touched.iter().map(change).collect()));
         let (since, ahead_us) = plan.jump;
-        let lead_us = if number == 0 && now >= since { ahead_us.saturating_sub((now - since) / 2) } else { 0 };
+        let lead_us = if number == 0 && now >= since {
+            ahead_us.saturating_sub((now - since) / 2)
+        } else {
+            0
+        };
         let header = SnapshotHeader {
             epoch: Epoch(self.header.epoch.0 + 1),
             predecessor: self.header.digest(),
@@ -191,7 +211,9 @@ impl Shard {
 pub(super) fn certify(header: SnapshotHeader, changes: LinkChanges) -> CertifiedHeader {
     let header = SnapshotHeader { links: changes.digest(), ..header };
     let number = header.shard.index() as usize;
-    let sign = |replica: usize| header.sign(ReplicaIndex(replica as u8), &StandIn::new(key(number, replica)));
+    let sign = |replica: usize| {
+        header.sign(ReplicaIndex(replica as u8), &StandIn::new(key(number, replica)))
+    };
     let signatures = Bounded::truncated((0..quorum(REPLICAS)).map(sign).collect());
     CertifiedHeader { header, changes, signatures }
 }
@@ -208,8 +230,11 @@ fn network(level: u8) -> Arc<Network> {
         let keys = (0..REPLICAS).map(|replica| replica_keys(key(number, replica))).collect();
         Arc::new(Committee::assume_possessed(id, shard, keys).expect("keys are distinct"))
     };
-    let committees: Vec<Arc<Committee>> = ShardAddress::all(level).enumerate().map(committee).collect();
-    let genesis = |committee: &Arc<Committee>| SnapshotHeader::genesis(committee, Digest::ZERO, Amount(START));
+    let committees: Vec<Arc<Committee>> =
+        ShardAddress::all(level).enumerate().map(committee).collect();
+    let genesis = |committee: &Arc<Committee>| {
+        SnapshotHeader::genesis(committee, Digest::ZERO, Amount(START))
+    };
     let genesis_headers: Vec<SnapshotHeader> = committees.iter().map(genesis).collect();
     let supply = Amount(START * committees.len() as u64);
     let leaves: Vec<Field> = genesis_headers.iter().map(SnapshotHeader::poseidon).collect();

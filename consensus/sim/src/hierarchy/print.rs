@@ -10,8 +10,11 @@ use std::collections::BTreeSet;
 #[must_use]
 pub fn chosen(level: u8, is_chosen: impl Fn(u32, usize) -> bool) -> BTreeSet<NodeId> {
     let of = |shard: ShardAddress| {
-        let replicas = (0..REPLICAS).filter(|replica| is_chosen(shard.index(), *replica)).collect::<Vec<_>>();
-        replicas.into_iter().map(move |replica| NodeId { shard, replica: ReplicaIndex(replica as u8) })
+        let replicas =
+            (0..REPLICAS).filter(|replica| is_chosen(shard.index(), *replica)).collect::<Vec<_>>();
+        replicas
+            .into_iter()
+            .map(move |replica| NodeId { shard, replica: ReplicaIndex(replica as u8) })
     };
     ShardAddress::all(level).flat_map(of).collect()
 }
@@ -20,8 +23,14 @@ pub fn chosen(level: u8, is_chosen: impl Fn(u32, usize) -> bool) -> BTreeSet<Nod
 #[must_use]
 pub fn troubles(level: u8) -> Vec<(&'static str, Options)> {
     let plain = Options { level, ..Options::default() };
-    let dead = |is_chosen: &dyn Fn(u32, usize) -> bool| Options { dead: chosen(level, is_chosen), ..plain.clone() };
-    let liars = |is_chosen: &dyn Fn(u32, usize) -> bool| Options { liars: chosen(level, is_chosen), ..plain.clone() };
+    let dead = |is_chosen: &dyn Fn(u32, usize) -> bool| Options {
+        dead: chosen(level, is_chosen),
+        ..plain.clone()
+    };
+    let liars = |is_chosen: &dyn Fn(u32, usize) -> bool| Options {
+        liars: chosen(level, is_chosen),
+        ..plain.clone()
+    };
     vec![
         ("nothing wrong", plain.clone()),
         ("one replica of every shard dead", dead(&|shard, replica| shard as usize % 3 == replica)),
@@ -30,7 +39,10 @@ pub fn troubles(level: u8) -> Vec<(&'static str, Options)> {
         ("one liar in every triad", liars(&|shard, replica| shard % 3 == 0 && replica == 0)),
         ("two liars in every triad", liars(&|shard, replica| shard % 3 < 2 && replica == 0)),
         ("half cut off, rounds 5 to 9", Options { is_split: true, ..plain.clone() }),
-        ("a third starts with round 10", Options { late: chosen(level, |_, replica| replica == 2), ..plain.clone() }),
+        (
+            "a third starts with round 10",
+            Options { late: chosen(level, |_, replica| replica == 2), ..plain.clone() },
+        ),
         ("one shard 1.9 s late", Options { lag_us: 1_900_000, ..plain.clone() }),
         ("one shard an hour ahead", Options { ahead_us: 3_600_000_000, ..plain.clone() }),
         ("one shard signs nonsense", Options { signs_nonsense: true, ..plain }),
@@ -39,10 +51,14 @@ pub fn troubles(level: u8) -> Vec<(&'static str, Options)> {
 
 /// Prints what becomes of each trouble in a network of 3^`level` shards.
 pub fn print(level: u8, seed: u64) {
-    println!("{} shards of {REPLICAS}, rounds of a second. Of a hundred replicas:", ShardAddress::count(level));
+    println!(
+        "{} shards of {REPLICAS}, rounds of a second. Of a hundred replicas:",
+        ShardAddress::count(level)
+    );
     for (name, options) in troubles(level) {
         println!(
-            "\n{name}\nround  with a cut  same root  right root  ms to half  to all  said  asked  bytes heard  open"
+            "\n{name}\nround  with a cut  same root  right root  ms to half  to all  said  asked  \
+             bytes heard  open"
         );
         for (round, found) in run(options, seed).into_iter().filter(|(round, _)| *round > 2) {
             println!(

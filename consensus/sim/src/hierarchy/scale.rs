@@ -1,4 +1,5 @@
-//! The hierarchy of a large network, healthy and with dead and lying parts, against the formula for its traffic.
+//! The hierarchy of a large network, healthy and with dead and lying parts, against the formula for
+//! its traffic.
 
 use super::ledger::{EPOCH_US, Ledger, Plan};
 use super::print::chosen;
@@ -26,22 +27,40 @@ pub struct Traffic {
     pub same: usize,
 }
 
-/// Bytes that a replica hears in a round if nothing is lost or late: three headers, and two summaries of each of three triangles
-/// on every level above.
+/// Bytes that a replica hears in a round if nothing is lost or late: three headers, and two
+/// summaries of each of three triangles on every level above.
 #[must_use]
 pub fn formula(level: u8) -> u64 {
-    let plan =
-        Plan { level: 0, until_us: 2 * EPOCH_US, payments: 0, is_wild: false, jump: (0, 0), stops: BTreeMap::new() };
+    let plan = Plan {
+        level: 0,
+        until_us: 2 * EPOCH_US,
+        payments: 0,
+        is_wild: false,
+        jump: (0, 0),
+        stops: BTreeMap::new(),
+    };
     let Ledger { network, mut headers } = Ledger::draw(&plan, &mut Random::new(1));
-    let change = LinkChange { peer: ShardAddress::ROOT, sent: Default::default(), received: Default::default() };
+    let change = LinkChange {
+        peer: ShardAddress::ROOT,
+        sent: Default::default(),
+        received: Default::default(),
+    };
     let changes = vec![change; CHANNELS.min(ShardAddress::count(level) as usize - 1)];
-    let mut sample =
-        CertifiedHeader { changes: LinkChanges(Bounded::truncated(changes)), ..headers.remove(0).certified };
+    let mut sample = CertifiedHeader {
+        changes: LinkChanges(Bounded::truncated(changes)),
+        ..headers.remove(0).certified
+    };
     sample.header.levels = SierpinskiClock::new(level);
     let summary = |above: u8| {
-        let summary = Summary { outside: SierpinskiClock::new(above), ..Summary::of(0, &sample.header) };
+        let summary =
+            Summary { outside: SierpinskiClock::new(above), ..Summary::of(0, &sample.header) };
         let by = NodeId::follower(ShardAddress::ROOT);
-        Message::Summary(Box::new(SignedSummary::new(summary, by, &network.committees[0], &StandIn::new(0))))
+        Message::Summary(Box::new(SignedSummary::new(
+            summary,
+            by,
+            &network.committees[0],
+            &StandIn::new(0),
+        )))
     };
     let summaries: usize = (1..level).map(|above| summary(above).to_bytes().len()).sum();
     (3 * Message::Header(Box::new(sample)).to_bytes().len() + 6 * summaries) as u64
@@ -58,18 +77,27 @@ pub fn healthy(level: u8, seed: u64) -> Traffic {
     steady(&rounds)
 }
 
-/// Runs a network of at least 27 shards. A triangle with a 27th of them dies, and so do one more shard and a replica of every tenth. One
-/// replica in each ninth of the network lies, and all tell the same lies.
+/// Runs a network of at least 27 shards. A triangle with a 27th of them dies, and so do one more
+/// shard and a replica of every tenth. One replica in each ninth of the network lies, and all tell
+/// the same lies.
 ///
 /// # Panics
-/// If a replica ends a round with a false root before anything has died, or ever with a lie in its sum.
+/// If a replica ends a round with a false root before anything has died, or ever with a lie in its
+/// sum.
 #[must_use]
 pub fn troubled(level: u8, seed: u64) -> Traffic {
     let shards = ShardAddress::count(level);
-    let is_dead = |shard, replica| shard < shards / 27 || shard == shards / 2 || (shard % 10, replica) == (0, 1);
-    let liars = chosen(level, |shard, replica| (shard + 1).is_multiple_of(shards / 9) && replica == 0);
-    let rounds = run(Options { level, dead: chosen(level, is_dead), liars, ..Options::default() }, seed);
-    assert!(rounds.range(2..TROUBLE - 1).all(|(_, round)| round.right == round.cuts), "{rounds:#?}");
+    let is_dead = |shard, replica| {
+        shard < shards / 27 || shard == shards / 2 || (shard % 10, replica) == (0, 1)
+    };
+    let liars =
+        chosen(level, |shard, replica| (shard + 1).is_multiple_of(shards / 9) && replica == 0);
+    let rounds =
+        run(Options { level, dead: chosen(level, is_dead), liars, ..Options::default() }, seed);
+    assert!(
+        rounds.range(2..TROUBLE - 1).all(|(_, round)| round.right == round.cuts),
+        "{rounds:#?}"
+    );
     steady(&rounds)
 }
 
@@ -83,13 +111,17 @@ fn steady(rounds: &BTreeMap<u64, Round>) -> Traffic {
 /// Prints a line of JSON for each height: the formula, and up to `level` what the simulator finds.
 pub fn print(level: u8, seed: u64) {
     let json = |found: Option<Traffic>| match found {
-        Some(Traffic { bytes, ms, same }) => format!(r#"{{"bytes":{bytes},"ms":{ms},"same":{same}}}"#),
+        Some(Traffic { bytes, ms, same }) => {
+            format!(r#"{{"bytes":{bytes},"ms":{ms},"same":{same}}}"#)
+        }
         None => "null".to_owned(),
     };
     for height in 1..=ShardAddress::MAX_LEVEL {
         let healthy = json((height <= level).then(|| healthy(height, seed)));
         let troubled = json((3..=level).contains(&height).then(|| troubled(height, seed)));
         let (shards, formula) = (ShardAddress::count(height), formula(height));
-        println!(r#"{{"shards":{shards},"formula":{formula},"healthy":{healthy},"troubled":{troubled}}}"#);
+        println!(
+            r#"{{"shards":{shards},"formula":{formula},"healthy":{healthy},"troubled":{troubled}}}"#
+        );
     }
 }

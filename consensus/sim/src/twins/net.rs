@@ -73,7 +73,8 @@ pub struct Net {
     queue: VecDeque<(usize, Option<usize>, Said)>,
     /// The number of this round.
     number: u32,
-    /// Whether rounds shut single ways, each in one direction, instead of parting the nodes. For four nodes.
+    /// Whether rounds shut single ways, each in one direction, instead of parting the nodes. For
+    /// four nodes.
     pub one_way: bool,
     /// Rounds that are over.
     pub rounds: u32,
@@ -86,7 +87,10 @@ impl Net {
         let shape = shape(0, size);
         let committee = shape.network.committees[0].clone();
         let honest = size - twins;
-        let keys = (0..size).chain(honest..size).map(|replica| ReplicaIndex(replica as u8)).collect::<Vec<_>>();
+        let keys = (0..size)
+            .chain(honest..size)
+            .map(|replica| ReplicaIndex(replica as u8))
+            .collect::<Vec<_>>();
         let node = |key: &ReplicaIndex| Node {
             keeper: VoteKeeper::new(&committee, *key),
             decided: None,
@@ -99,7 +103,15 @@ impl Net {
         let nodes = keys.iter().map(node).collect();
         let signers = keys.iter().map(|key| StandIn::new(u64::from(key.0))).collect();
         let cast = Rc::new(Cast { committee, keys, honest, epoch: Epoch(honest as u64), signers });
-        Net { cast, nodes, held: Vec::new(), queue: VecDeque::new(), number: 0, one_way: false, rounds: 0 }
+        Net {
+            cast,
+            nodes,
+            held: Vec::new(),
+            queue: VecDeque::new(),
+            number: 0,
+            one_way: false,
+            rounds: 0,
+        }
     }
 
     /// How many different rounds there are.
@@ -109,11 +121,16 @@ impl Net {
         1 << if self.one_way { nodes * nodes } else { nodes - 1 }
     }
 
-    /// Whether `to` hears `from` in this round. Nodes on one side have equal bits in the round's number, from the second node on; the first
-    /// one's bit is always 0, since the other half of the numbers would be the same partitions.
+    /// Whether `to` hears `from` in this round. Nodes on one side have equal bits in the round's
+    /// number, from the second node on; the first one's bit is always 0, since the other half of
+    /// the numbers would be the same partitions.
     fn hears(&self, to: usize, from: usize) -> bool {
         let side = |node: usize| self.number << 1 >> node & 1;
-        if self.one_way { self.number >> (from * self.nodes.len() + to) & 1 == 1 } else { side(to) == side(from) }
+        if self.one_way {
+            self.number >> (from * self.nodes.len() + to) & 1 == 1
+        } else {
+            side(to) == side(from)
+        }
     }
 
     /// Plays the round with this number.
@@ -156,7 +173,9 @@ impl Net {
 
     fn talk(&mut self) {
         while let Some((from, to, said)) = self.queue.pop_front() {
-            let near = |node: &usize| *node != from && self.hears(*node, from) && to.is_none_or(|to| to == *node);
+            let near = |node: &usize| {
+                *node != from && self.hears(*node, from) && to.is_none_or(|to| to == *node)
+            };
             for to in (0..self.nodes.len()).filter(near).collect::<Vec<_>>() {
                 self.hear(to, from, &said);
             }
@@ -219,8 +238,10 @@ impl Net {
                     self.say(at, Said::Change(Rc::new(change)));
                 }
                 let (key, view) = (self.cast.keys[at], self.nodes[at].keeper.view());
-                let votes = self.nodes[at].keeper.votes(self.cast.committee.digest(), self.cast.epoch);
-                let own: Vec<CutVote> = votes.filter(|vote| vote.replica == key && vote.view == view).collect();
+                let votes =
+                    self.nodes[at].keeper.votes(self.cast.committee.digest(), self.cast.epoch);
+                let own: Vec<CutVote> =
+                    votes.filter(|vote| vote.replica == key && vote.view == view).collect();
                 own.into_iter().for_each(|vote| self.say(at, Said::Vote(vote)));
             }
         }
@@ -250,7 +271,9 @@ impl Net {
     fn propose(&mut self, at: usize) {
         let node = &mut self.nodes[at];
         let view = node.keeper.view();
-        if self.cast.committee.proposer(self.cast.epoch, view) != self.cast.keys[at] || node.proposed >= Some(view) {
+        if self.cast.committee.proposer(self.cast.epoch, view) != self.cast.keys[at]
+            || node.proposed >= Some(view)
+        {
             return;
         }
         let changes = node.keeper.changes(view, |_| true);
@@ -276,7 +299,9 @@ impl Net {
     fn prepare(&mut self, at: usize) {
         let node = &self.nodes[at];
         let view = node.keeper.view();
-        let Some(proposed) = node.proposal.as_ref().filter(|proposed| proposed.view == view) else { return };
+        let Some(proposed) = node.proposal.as_ref().filter(|proposed| proposed.view == view) else {
+            return;
+        };
         let value = proposed.value;
         let allowed = match node.keeper.opening(view, &proposed.changes) {
             None => false,

@@ -1,4 +1,5 @@
-//! Trying schedules: all of them for a triad, many for larger committees. Schedules that begin alike share that beginning.
+//! Trying schedules: all of them for a triad, many for larger committees. Schedules that begin
+//! alike share that beginning.
 
 use super::{Net, misbehaving};
 use crate::random::Random;
@@ -60,7 +61,8 @@ fn named_min(net: &Net) -> usize {
     2 * committee.quorum() - committee.size()
 }
 
-/// All schedules of `rounds` rounds after those of `start`, which names the partitions of the first ones.
+/// All schedules of `rounds` rounds after those of `start`, which names the partitions of the first
+/// ones.
 #[must_use]
 pub fn every(net: &Net, rounds: usize, start: &[u32]) -> Found {
     let mut found = Found::default();
@@ -89,8 +91,8 @@ fn deeper(net: &Net, left: usize, schedule: &mut Vec<u32>, found: &mut Found) {
     }
 }
 
-/// At least `wanted` random schedules of `rounds` rounds, drawn by `seed`. Each beginning goes on in `branches` ways in each of
-/// the last three rounds.
+/// At least `wanted` random schedules of `rounds` rounds, drawn by `seed`. Each beginning goes on
+/// in `branches` ways in each of the last three rounds.
 #[must_use]
 pub fn some(net: &Net, rounds: usize, wanted: u64, branches: usize, seed: u64) -> Found {
     let mut random = Random::new(seed);
@@ -101,7 +103,14 @@ pub fn some(net: &Net, rounds: usize, wanted: u64, branches: usize, seed: u64) -
     found
 }
 
-fn branch(net: &Net, left: usize, branches: usize, random: &mut Random, schedule: &mut Vec<u32>, found: &mut Found) {
+fn branch(
+    net: &Net,
+    left: usize,
+    branches: usize,
+    random: &mut Random,
+    schedule: &mut Vec<u32>,
+    found: &mut Found,
+) {
     if left == 0 || net.is_over() {
         found.end(net, (branches as u64).pow(left.min(3) as u32), named_min(net), schedule);
         return;
@@ -109,8 +118,8 @@ fn branch(net: &Net, left: usize, branches: usize, random: &mut Random, schedule
     let all = u64::from(net.choices()) - 1;
     let branches_here = if left <= 3 { branches } else { 1 };
     for branch_number in 0..branches_here {
-        // Halves in one of three rounds; else a quarter or an eighth of the nodes are on the other side, or of the ways shut, so that
-        // quorums remain.
+        // Halves in one of three rounds; else a quarter or an eighth of the nodes are on the other
+        // side, or of the ways shut, so that quorums remain.
         let few = (0..random.between(1, 3)).fold(all, |few, _| few & random.below(all + 1));
         let new = if net.one_way { all & !few } else { few } as u32;
         // Partitions last, sometimes: one of several branches stays as it was.
@@ -134,7 +143,8 @@ pub fn replay(net: &Net, schedule: &[u32]) -> Vec<String> {
         net.round(*number);
         let name = |value: &smt_types::Digest| format!("{}/{}", value.0[0] - 1, value.0[1]);
         for (index, node) in net.nodes.iter().enumerate() {
-            let prepared = node.keeper.prepared().map(|p| format!("{} in view {}", name(&p.value), p.view));
+            let prepared =
+                node.keeper.prepared().map(|p| format!("{} in view {}", name(&p.value), p.view));
             lines.push(format!(
                 "round {} ({number:b}) node {index} (key {}): view {}, prepared {}, decided {}",
                 net.rounds,

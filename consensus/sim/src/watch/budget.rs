@@ -1,5 +1,5 @@
-//! Invariant 26: in t seconds of the log, objects use at most the budget of t + 1 seconds and one more call. The budgets are those of the newest
-//! change, and each change is made once.
+//! Invariant 26: in t seconds of the log, objects use at most the budget of t + 1 seconds and one
+//! more call. The budgets are those of the newest change, and each change is made once.
 
 use crate::hold;
 use crate::shape::Shape;
@@ -11,7 +11,8 @@ use std::collections::BTreeMap;
 
 const NAME: &str = "26 objects keep to their budget";
 
-/// More bytes than any call of the simulator's programs takes, together with the entry that lists it.
+/// More bytes than any call of the simulator's programs takes, together with the entry that lists
+/// it.
 const CALL_BYTES: u64 = 256 << 10;
 
 const SECOND_NS: u128 = 1_000_000_000;
@@ -21,7 +22,8 @@ const SECOND_NS: u128 = 1_000_000_000;
 pub struct Budgets {
     /// The budgets of genesis, and those that cuts have announced.
     agreed: BTreeMap<ShardAddress, Vec<Rates>>,
-    /// The newest state seen, the number of its budgets, and how far fuel and bytes were then ahead of their rates, in nanoseconds.
+    /// The newest state seen, the number of its budgets, and how far fuel and bytes were then ahead
+    /// of their rates, in nanoseconds.
     seen: BTreeMap<ShardAddress, (Budget, u32, [u128; 2])>,
     /// Bytes of all outcomes, measured in the stores.
     stored: BTreeMap<ShardAddress, u64>,
@@ -29,7 +31,8 @@ pub struct Budgets {
 
 impl Budgets {
     pub(super) fn new(shape: &Shape) -> Budgets {
-        let agreed = shape.shards.iter().map(|shard| (*shard, vec![shape.genesis.limits.budgets()]));
+        let agreed =
+            shape.shards.iter().map(|shard| (*shard, vec![shape.genesis.limits.budgets()]));
         Budgets { agreed: agreed.collect(), ..Budgets::default() }
     }
 
@@ -41,7 +44,11 @@ impl Budgets {
     /// A cut announces new budgets.
     pub(super) fn announces(&mut self, shard: ShardAddress, budgets: Rates) -> Check {
         let agreed = self.agreed.entry(shard).or_default();
-        hold!(NAME, budgets.number as usize == agreed.len(), "shard {shard} announces {budgets:?} after {agreed:?}");
+        hold!(
+            NAME,
+            budgets.number as usize == agreed.len(),
+            "shard {shard} announces {budgets:?} after {agreed:?}"
+        );
         agreed.push(budgets);
         Ok(())
     }
@@ -63,11 +70,14 @@ impl Budgets {
         let fuel = ("fuel", now.total.fuel - before.total.fuel, MAX_REGISTRY_FUEL);
         let bytes = ("bytes", now.total.bytes - before.total.bytes, CALL_BYTES);
         for (bucket, (what, used, call)) in [fuel, bytes].into_iter().enumerate() {
-            let rate = |rates: &Rates| u128::from([rates.fuel_per_second, rates.bytes_per_second][bucket]);
+            let rate =
+                |rates: &Rates| u128::from([rates.fuel_per_second, rates.bytes_per_second][bucket]);
             // Only what was used around a change is measured by the higher rate.
-            let used_ns = u128::from(used) * SECOND_NS / all[since..].iter().map(rate).max().unwrap();
+            let used_ns =
+                u128::from(used) * SECOND_NS / all[since..].iter().map(rate).max().unwrap();
             let call_ns = u128::from(call) * SECOND_NS / all.iter().map(rate).min().unwrap();
-            let ahead_ns = (ahead[bucket] + used_ns).saturating_sub(u128::from(now.time_us - before.time_us) * 1_000);
+            let ahead_ns = (ahead[bucket] + used_ns)
+                .saturating_sub(u128::from(now.time_us - before.time_us) * 1_000);
             hold!(
                 NAME,
                 ahead_ns <= SECOND_NS + call_ns,

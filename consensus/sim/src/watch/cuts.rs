@@ -9,7 +9,8 @@ use smt_types::batch::BatchHeader;
 use smt_types::cut::Decision;
 use smt_types::message::NodeId;
 use smt_types::{
-    BatchNumber, DenseTime, Digest, Domain, Epoch, Lamport, ReplicaIndex, ShardAddress, SnapshotHeader, hash,
+    BatchNumber, DenseTime, Digest, Domain, Epoch, Lamport, ReplicaIndex, ShardAddress,
+    SnapshotHeader, hash,
 };
 use std::collections::BTreeMap;
 
@@ -50,7 +51,8 @@ impl Cuts {
         self.stamp(header.dense, header.digest())?;
         let now = (header.number, header.lamport, header.dense);
         if let Some(before) = self.gateways.insert((header.committee, header.gateway), now) {
-            let later = before.0 >= header.number || (before.1 < header.lamport && before.2 < header.dense);
+            let later =
+                before.0 >= header.number || (before.1 < header.lamport && before.2 < header.dense);
             hold!(
                 CLOCKS,
                 later,
@@ -64,9 +66,12 @@ impl Cuts {
 }
 
 impl Watch {
-    /// Another machine has taken over a seat. It cannot know the stamps of its predecessor's last batches, which are void.
+    /// Another machine has taken over a seat. It cannot know the stamps of its predecessor's last
+    /// batches, which are void.
     pub(crate) fn forget_stamps(&mut self, seat: NodeId) {
-        self.cuts.dense.retain(|dense, _| (dense.shard, dense.replica) != (seat.shard.index(), seat.replica.0));
+        self.cuts.dense.retain(|dense, _| {
+            (dense.shard, dense.replica) != (seat.shard.index(), seat.replica.0)
+        });
     }
 
     /// A replica has executed a cut.
@@ -76,11 +81,24 @@ impl Watch {
         let values = &self.cuts.values[&node.shard];
         let index = epoch.0 as usize;
         if let Some(agreed) = values.get(index) {
-            hold!("agreement", *agreed == digest, "{node} executes {digest} at {epoch}, {agreed} was agreed");
+            hold!(
+                "agreement",
+                *agreed == digest,
+                "{node} executes {digest} at {epoch}, {agreed} was agreed"
+            );
             return Ok(());
         }
-        hold!("agreement", values.len() == index, "{node} executes cut {epoch} after {}", values.len() - 1);
-        hold!("agreement", values.last() == Some(&value.base), "{node} executes cut {epoch} upon another base");
+        hold!(
+            "agreement",
+            values.len() == index,
+            "{node} executes cut {epoch} after {}",
+            values.len() - 1
+        );
+        hold!(
+            "agreement",
+            values.last() == Some(&value.base),
+            "{node} executes cut {epoch} upon another base"
+        );
         self.committee_of(decision)?;
         for entry in value.bits.iter() {
             let Some((lamport, dense)) = self.stamps.get(&entry.header) else { continue };
@@ -95,13 +113,18 @@ impl Watch {
             );
         }
         for source in value.consumed.iter().filter(|named| self.rogue != Some(named.source)) {
-            let Some(header) = self.cuts.headers[&source.source].get(source.epoch.0 as usize) else { continue };
+            let Some(header) = self.cuts.headers[&source.source].get(source.epoch.0 as usize)
+            else {
+                continue;
+            };
             let is_far_ahead = self.clocks_stray && header.dense > value.dense;
-            let later = is_far_ahead || (header.lamport < value.lamport && header.dense < value.dense);
+            let later =
+                is_far_ahead || (header.lamport < value.lamport && header.dense < value.dense);
             hold!(
                 CLOCKS,
                 later,
-                "cut {epoch} of {} is stamped {:?} {:?}, header {} of {}, whose credits it consumes, {:?} {:?}",
+                "cut {epoch} of {} is stamped {:?} {:?}, header {} of {}, whose credits it \
+                 consumes, {:?} {:?}",
                 node.shard,
                 value.lamport,
                 value.dense,
@@ -142,8 +165,13 @@ impl Watch {
             );
             return Ok(());
         }
-        let (Some(before), Some(value)) = (headers.last(), self.cuts.values[&node.shard].get(index)) else {
-            return Err(("agreement", format!("{node} has a header for {} without a cut", header.epoch)));
+        let (Some(before), Some(value)) =
+            (headers.last(), self.cuts.values[&node.shard].get(index))
+        else {
+            return Err((
+                "agreement",
+                format!("{node} has a header for {} without a cut", header.epoch),
+            ));
         };
         hold!(
             "agreement",
@@ -151,10 +179,24 @@ impl Watch {
             "{node}: header {} has another predecessor",
             header.epoch
         );
-        let later = before.lamport < header.lamport && before.dense < header.dense && before.levels.le(&header.levels);
-        hold!(CLOCKS, later, "header {} of {} is not above its predecessor", header.epoch, node.shard);
+        let later = before.lamport < header.lamport
+            && before.dense < header.dense
+            && before.levels.le(&header.levels);
+        hold!(
+            CLOCKS,
+            later,
+            "header {} of {} is not above its predecessor",
+            header.epoch,
+            node.shard
+        );
         let vector = hash::hash_of(Domain::Vector, &(before.vector, *value));
-        hold!(CLOCKS, header.vector == vector, "header {} of {} has another vector", header.epoch, node.shard);
+        hold!(
+            CLOCKS,
+            header.vector == vector,
+            "header {} of {} has another vector",
+            header.epoch,
+            node.shard
+        );
         let supply = self.model.totals[&node.shard][index].supply;
         hold!(
             "3 conservation",
@@ -172,16 +214,21 @@ impl Watch {
         self.global_cut()
     }
 
-    /// Checks the newest global cut: of every shard the newest header up to a time after which each has shown another one.
+    /// Checks the newest global cut: of every shard the newest header up to a time after which each
+    /// has shown another one.
     fn global_cut(&self) -> Check {
-        let newest = |headers: &Vec<SnapshotHeader>| headers.last().map_or(0, |header| header.dense.time_us);
+        let newest =
+            |headers: &Vec<SnapshotHeader>| headers.last().map_or(0, |header| header.dense.time_us);
         let end_us = self.cuts.headers.values().map(newest).min().unwrap_or(0).saturating_sub(1);
-        let at = |headers: &'_ Vec<SnapshotHeader>| headers.iter().rev().find(|h| h.dense.time_us <= end_us).cloned();
+        let at = |headers: &'_ Vec<SnapshotHeader>| {
+            headers.iter().rev().find(|h| h.dense.time_us <= end_us).cloned()
+        };
         let cut: Option<Vec<SnapshotHeader>> = self.cuts.headers.values().map(at).collect();
         cut.map_or(Ok(()), |cut| self.adds_up(&cut))
     }
 
-    /// Nothing is received that was not sent, and no money is made or lost: by the plain ledger, and by the headers themselves.
+    /// Nothing is received that was not sent, and no money is made or lost: by the plain ledger,
+    /// and by the headers themselves.
     fn adds_up(&self, cut: &[SnapshotHeader]) -> Check {
         let (mut supply, mut sent, mut received) = (0i128, 0u128, 0u128);
         let mut shown = 0i128;
@@ -191,11 +238,14 @@ impl Watch {
             sent += totals.sent.values().map(|(_, sum)| sum).sum::<u128>();
             received += totals.received.values().map(|(_, sum)| sum).sum::<u128>();
             let links = header.levels.levels.iter().flatten();
-            shown += i128::from(header.supply.0) + links.map(|l| l.sent as i128 - l.received as i128).sum::<i128>();
+            shown += i128::from(header.supply.0)
+                + links.map(|l| l.sent as i128 - l.received as i128).sum::<i128>();
             for (source, (count, _)) in &totals.received {
                 let at = cut.iter().find(|h| h.shard == *source).map_or(Epoch(0), |h| h.epoch);
-                let issued =
-                    self.model.totals[source][at.0 as usize].sent.get(&header.shard).map_or(0, |(count, _)| *count);
+                let issued = self.model.totals[source][at.0 as usize]
+                    .sent
+                    .get(&header.shard)
+                    .map_or(0, |(count, _)| *count);
                 hold!(
                     "4 cursor within outbox",
                     *count <= issued || self.clocks_stray,
@@ -207,7 +257,11 @@ impl Watch {
         let total = supply + sent as i128 - received as i128;
         let genesis = i128::from(self.shape.network.supply.0);
         hold!("3 conservation", total == genesis, "{total} on a global cut, {genesis} at genesis");
-        hold!("3 conservation", shown == genesis, "{shown} by the headers of a global cut, {genesis} at genesis");
+        hold!(
+            "3 conservation",
+            shown == genesis,
+            "{shown} by the headers of a global cut, {genesis} at genesis"
+        );
         Ok(())
     }
 }

@@ -1,7 +1,7 @@
 //! Invariant 13: a final payment is in its epoch's cut.
 //!
-//! Counted from the applied records that have left their signers: once q replicas have signed a payment as applied, it must be in the cut of
-//! the largest open epoch among the q smallest.
+//! Counted from the applied records that have left their signers: once q replicas have signed a
+//! payment as applied, it must be in the cut of the largest open epoch among the q smallest.
 
 use crate::hold;
 use crate::store::Store;
@@ -53,13 +53,20 @@ impl Watch {
         Ok(())
     }
 
-    pub(super) fn applied_leaves(&mut self, from: NodeId, applied: &Applied, store: &Store) -> Check {
+    pub(super) fn applied_leaves(
+        &mut self,
+        from: NodeId,
+        applied: &Applied,
+        store: &Store,
+    ) -> Check {
         let Some(batch) = self.batches.get(&applied.header).cloned() else {
             return Err(("validity", format!("{from} has applied a batch that nobody sent")));
         };
         let quorum = self.shape.network.committee(from.shard).map_or(usize::MAX, |c| c.quorum());
         let before = self.applied.seen.insert((from, applied.header), applied.bits.clone());
-        for index in applied.bits.iter().filter(|index| before.as_ref().is_none_or(|b| !b.get(*index))) {
+        for index in
+            applied.bits.iter().filter(|index| before.as_ref().is_none_or(|b| !b.get(*index)))
+        {
             let (_, id) = batch[usize::from(index)];
             self.certified(from, id, &applied.header, index, store)?;
             self.is_not_frozen(from, id, applied.open_epoch)?;
@@ -92,7 +99,12 @@ impl Watch {
 
     fn is_joined(&self, shard: ShardAddress, id: PaymentId, epoch: Epoch) -> Check {
         let joined = self.model.joined.get(&id).copied();
-        let signers = self.applied.signed.iter().filter(|((other, _), _)| *other == id).map(|(_, signers)| signers);
+        let signers = self
+            .applied
+            .signed
+            .iter()
+            .filter(|((other, _), _)| *other == id)
+            .map(|(_, signers)| signers);
         hold!(
             NAME,
             joined.is_some_and(|at| at <= epoch),

@@ -1,7 +1,7 @@
 //! A second, plain ledger that follows the agreed cuts: invariants 1, 3, 6, 14 and 35.
 //!
-//! It knows payments by what their owners signed and batches by what left their gateways, and computes with signed
-//! numbers, so that negative balances show.
+//! It knows payments by what their owners signed and batches by what left their gateways, and
+//! computes with signed numbers, so that negative balances show.
 
 use crate::hold;
 use crate::shape::Shape;
@@ -120,17 +120,27 @@ impl Model {
     #[must_use]
     pub fn in_flight(&self) -> Vec<(ShardAddress, ShardAddress)> {
         let open = |((from, to), sent): (&(ShardAddress, ShardAddress), &Vec<Outgoing>)| {
-            let received = self.totals[to].last().and_then(|t| t.received.get(from)).map_or(0, |(count, _)| *count);
+            let received = self.totals[to]
+                .last()
+                .and_then(|t| t.received.get(from))
+                .map_or(0, |(count, _)| *count);
             (received < sent.len() as u64).then_some((*from, *to))
         };
         self.outboxes.iter().filter_map(open).collect()
     }
 
-    /// The last cut before a restart: it delivers all credits, and then makes the payments of objects and of keys.
-    pub(super) fn last_cut(&mut self, payments: &[&Payment], gas_fees: &[(ShardAddress, i128)]) -> Check {
+    /// The last cut before a restart: it delivers all credits, and then makes the payments of
+    /// objects and of keys.
+    pub(super) fn last_cut(
+        &mut self,
+        payments: &[&Payment],
+        gas_fees: &[(ShardAddress, i128)],
+    ) -> Check {
         for ((from, to), sent) in self.outboxes.clone() {
-            let received =
-                self.totals[&to].last().and_then(|totals| totals.received.get(&from)).map_or(0, |(count, _)| *count);
+            let received = self.totals[&to]
+                .last()
+                .and_then(|totals| totals.received.get(&from))
+                .map_or(0, |(count, _)| *count);
             sent[received as usize..].iter().for_each(|credit| self.deliver(*credit));
         }
         for credit in self.objects.take_uncut().into_iter().filter(Credit::travels) {
@@ -141,7 +151,8 @@ impl Model {
             self.deliver((credit.payment, credit.payee, credit.amount.0));
         }
         for payment in payments {
-            let (payer, credit) = (payment.payer.address(), (payment.id(), payment.payee, payment.amount.0));
+            let (payer, credit) =
+                (payment.payer.address(), (payment.id(), payment.payee, payment.amount.0));
             let account = self.accounts.entry(payer).or_default();
             hold!(
                 "1 uniqueness",
@@ -149,7 +160,8 @@ impl Model {
                 "the last cut makes {payment:?} at seq {}",
                 account.next
             );
-            (account.balance, account.next) = (account.balance - i128::from(payment.amount.0), account.next + 1);
+            (account.balance, account.next) =
+                (account.balance - i128::from(payment.amount.0), account.next + 1);
             self.charge(payer);
             self.objects.paid(payer, credit);
             self.deliver(credit);
@@ -165,7 +177,12 @@ impl Model {
     /// Passes a slot without a payment.
     fn void(&mut self, slot: &Slot, epoch: Epoch) -> Check {
         let payer = self.accounts.entry(slot.payer).or_default();
-        hold!("unlock", payer.next == slot.seq.0, "cut {epoch} voids {slot:?}, the next is {}", payer.next);
+        hold!(
+            "unlock",
+            payer.next == slot.seq.0,
+            "cut {epoch} voids {slot:?}, the next is {}",
+            payer.next
+        );
         payer.next += 1;
         self.voids.insert(*slot, epoch);
         Ok(())
@@ -173,7 +190,10 @@ impl Model {
 
     /// Moves the fee of a payment to the fee account of its payer's shard.
     fn charge(&mut self, payer: Address) {
-        let Some(collector) = self.fee_accounts.get(payer.shard(self.level).index() as usize) else { return };
+        let Some(collector) = self.fee_accounts.get(payer.shard(self.level).index() as usize)
+        else {
+            return;
+        };
         self.accounts.entry(payer).or_default().balance -= self.fee;
         self.accounts.entry(*collector).or_default().balance += self.fee;
         *self.fees.entry(payer).or_default() += self.fee;
@@ -182,17 +202,24 @@ impl Model {
     /// Moves the price of spent gas from the registry of a shard to its fee account.
     fn collect(&mut self, shard: ShardAddress, price: i128) -> Check {
         if price > 0 {
-            self.accounts.entry(self.fee_accounts[shard.index() as usize]).or_default().balance += price;
+            self.accounts.entry(self.fee_accounts[shard.index() as usize]).or_default().balance +=
+                price;
             let registry = self.accounts.entry(registry_of(shard)).or_default();
             registry.balance -= price;
-            hold!(COVERED, registry.balance >= 0, "the registry of {shard} lacks {} for spent gas", -registry.balance);
+            hold!(
+                COVERED,
+                registry.balance >= 0,
+                "the registry of {shard} lacks {} for spent gas",
+                -registry.balance
+            );
         }
         Ok(())
     }
 
     /// Moves money to a payee of the same shard, or into an outbox.
     fn pay(&mut self, payer: Address, credit @ (id, payee, paid): Outgoing, totals: &mut Totals) {
-        let (shard, home, amount) = (payer.shard(self.level), payee.shard(self.level), i128::from(paid));
+        let (shard, home, amount) =
+            (payer.shard(self.level), payee.shard(self.level), i128::from(paid));
         self.accounts.entry(payer).or_default().balance -= amount;
         self.objects.paid(payer, credit);
         if home == shard {
@@ -207,7 +234,12 @@ impl Model {
     }
 
     /// Appends a credit to the outbox for the next shard on its route.
-    fn issue(&mut self, shard: ShardAddress, credit @ (_, payee, paid): Outgoing, totals: &mut Totals) {
+    fn issue(
+        &mut self,
+        shard: ShardAddress,
+        credit @ (_, payee, paid): Outgoing,
+        totals: &mut Totals,
+    ) {
         let next = self.routes.route(shard, payee.shard(self.level))[1];
         let sent = totals.sent.entry(next).or_default();
         *sent = (sent.0 + 1, sent.1 + u128::from(paid));
@@ -215,7 +247,12 @@ impl Model {
     }
 
     /// A cut consumes a credit. It credits the payee, or passes the credit on.
-    fn receive(&mut self, value: &CutValue, credit @ (id, payee, amount): Outgoing, totals: &mut Totals) -> Check {
+    fn receive(
+        &mut self,
+        value: &CutValue,
+        credit @ (id, payee, amount): Outgoing,
+        totals: &mut Totals,
+    ) -> Check {
         let (shard, epoch) = (value.shard, value.epoch);
         if !shard.contains(&payee) {
             self.relayed += 1;
@@ -226,10 +263,18 @@ impl Model {
         self.accounts.entry(payee).or_default().balance += i128::from(amount);
         self.objects.credited(credit);
         let before = self.credited.insert(id, (shard, epoch));
-        hold!("6 exactly-once credit", before.is_none(), "{id} is credited at {epoch} and before at {before:?}");
+        hold!(
+            "6 exactly-once credit",
+            before.is_none(),
+            "{id} is credited at {epoch} and before at {before:?}"
+        );
         if let Some(start) = self.starts.remove(&id) {
             let oldest = self.flows.entry((start, shard)).or_default().pop_front();
-            hold!(routes::NAME, oldest == Some(id), "{id} overtakes {oldest:?} on the way from {start} to {shard}");
+            hold!(
+                routes::NAME,
+                oldest == Some(id),
+                "{id} overtakes {oldest:?} on the way from {start} to {shard}"
+            );
         }
         Ok(())
     }
@@ -244,7 +289,11 @@ impl Model {
                 self.void(void, epoch)?;
             }
             let other = self.slots.insert(*slot, *id);
-            hold!("1 uniqueness", other.is_none(), "{id} joins at {slot:?}, which {other:?} has taken");
+            hold!(
+                "1 uniqueness",
+                other.is_none(),
+                "{id} joins at {slot:?}, which {other:?} has taken"
+            );
             self.joined.insert(*id, epoch);
             let payer = self.accounts.entry(slot.payer).or_default();
             hold!(
@@ -266,7 +315,11 @@ impl Model {
                 self.charge(credit.payer);
             }
             self.pay(credit.payer, (credit.payment, credit.payee, credit.amount.0), &mut totals);
-            hold!("3 conservation", self.account(&credit.payer).balance >= 0, "{credit:?} overdraws its object");
+            hold!(
+                "3 conservation",
+                self.account(&credit.payer).balance >= 0,
+                "{credit:?} overdraws its object"
+            );
         }
         for source in value.consumed.iter() {
             let done = totals.received.get(&source.source).copied().unwrap_or_default();
@@ -306,7 +359,8 @@ impl Model {
         self.is_conserved()
     }
 
-    /// All balances and all money on its way between shards are the supply of genesis, whatever fees, deposits and returns have moved.
+    /// All balances and all money on its way between shards are the supply of genesis, whatever
+    /// fees, deposits and returns have moved.
     fn is_conserved(&self) -> Check {
         let sum = |channels: &BTreeMap<ShardAddress, (u64, u128)>| {
             channels.values().map(|(_, sum)| *sum as i128).sum::<i128>()
@@ -326,7 +380,11 @@ impl Model {
 
 impl Watch {
     /// The payments that bits name and no cut holds, by slot.
-    fn joining(&self, shard: ShardAddress, bits: &[BatchBits]) -> Result<BTreeMap<Slot, Outgoing>, Broken> {
+    fn joining(
+        &self,
+        shard: ShardAddress,
+        bits: &[BatchBits],
+    ) -> Result<BTreeMap<Slot, Outgoing>, Broken> {
         let mut found: BTreeMap<Slot, Outgoing> = BTreeMap::new();
         for entry in bits {
             let batch: &KnownBatch = self
@@ -339,7 +397,8 @@ impl Watch {
                     continue;
                 }
                 let payment = &self.payments[&id].payment;
-                if let Some((other, ..)) = found.insert(slot, (id, payment.payee, payment.amount.0)) {
+                if let Some((other, ..)) = found.insert(slot, (id, payment.payee, payment.amount.0))
+                {
                     hold!("1 uniqueness", other == id, "{other} and {id} are joined at {slot:?}");
                 }
             }
@@ -364,7 +423,8 @@ impl Watch {
         }
         let known = self.model.reports[&key].clone();
         for other in &known {
-            let bits: Vec<BatchBits> = report.bits.iter().chain(other.bits.iter()).cloned().collect();
+            let bits: Vec<BatchBits> =
+                report.bits.iter().chain(other.bits.iter()).cloned().collect();
             let mut sources: BTreeMap<ShardAddress, SourceCount> = BTreeMap::new();
             for source in report.sources.iter().chain(other.sources.iter()) {
                 let entry = sources.entry(source.source).or_insert(*source);
@@ -386,8 +446,14 @@ impl Watch {
         let mut change: BTreeMap<Address, i128> = BTreeMap::new();
         let mut next: BTreeMap<Address, u64> = BTreeMap::new();
         for (slot, (id, payee, amount)) in &payments {
-            let seq = next.entry(slot.payer).or_insert_with(|| self.model.account(&slot.payer).next);
-            hold!(NAME, slot.seq == Seq(*seq), "a union of reports has {id} at {} before {seq}", slot.seq);
+            let seq =
+                next.entry(slot.payer).or_insert_with(|| self.model.account(&slot.payer).next);
+            hold!(
+                NAME,
+                slot.seq == Seq(*seq),
+                "a union of reports has {id} at {} before {seq}",
+                slot.seq
+            );
             *seq += 1;
             let amount = i128::from(*amount);
             // The fee account gets nothing here: it cannot spend a fee before its cut.
@@ -395,7 +461,11 @@ impl Watch {
             *change.entry(*payee).or_default() += amount;
         }
         for source in sources.filter(|named| self.rogue != Some(named.source)) {
-            let outbox = self.model.outboxes.get(&(source.source, from.shard)).map_or(&[][..], Vec::as_slice);
+            let outbox = self
+                .model
+                .outboxes
+                .get(&(source.source, from.shard))
+                .map_or(&[][..], Vec::as_slice);
             let count = source.count as usize;
             hold!(
                 "4 cursor within outbox",
@@ -404,13 +474,16 @@ impl Watch {
                 source.source
             );
             let totals = self.model.totals[&from.shard].last();
-            let done = totals.and_then(|t| t.received.get(&source.source)).map_or(0, |(count, _)| *count as usize);
+            let done = totals
+                .and_then(|t| t.received.get(&source.source))
+                .map_or(0, |(count, _)| *count as usize);
             for (_, payee, amount) in outbox.get(done..count).unwrap_or_default() {
                 *change.entry(*payee).or_default() += i128::from(*amount);
             }
         }
         for payer in payments.keys().map(|slot| slot.payer).collect::<BTreeSet<_>>() {
-            let balance = self.model.account(&payer).balance + change.get(&payer).copied().unwrap_or_default();
+            let balance = self.model.account(&payer).balance
+                + change.get(&payer).copied().unwrap_or_default();
             hold!(NAME, balance >= 0, "a union of honest reports leaves {balance} to {payer:?}");
         }
         Ok(())

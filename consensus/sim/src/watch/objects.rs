@@ -1,5 +1,6 @@
-//! Invariant 18: each message for an object reaches its program at most once and in order, and gets exactly one reply, which takes the money
-//! back unless the call has succeeded. A cut refuses messages only if too many wait, and never a reply.
+//! Invariant 18: each message for an object reaches its program at most once and in order, and gets
+//! exactly one reply, which takes the money back unless the call has succeeded. A cut refuses
+//! messages only if too many wait, and never a reply.
 
 use crate::hold;
 use crate::watch::Check;
@@ -24,7 +25,8 @@ pub struct Objects {
     brought: Vec<Credit>,
     /// How many messages wait for each object at the newest cut of its shard.
     held: BTreeMap<Address, usize>,
-    /// The receivers of the messages that operations have taken or refused, while no cut holds those.
+    /// The receivers of the messages that operations have taken or refused, while no cut holds
+    /// those.
     finished: BTreeMap<(ShardAddress, u64), Vec<Address>>,
     /// The messages that cuts have admitted for each object, and its program has not seen.
     waiting: BTreeMap<Address, VecDeque<Credit>>,
@@ -73,14 +75,20 @@ impl Objects {
 
     /// A cut has credited all that it brings. Returns the replies with which it refuses messages.
     pub(super) fn admit(&mut self, value: &CutValue) -> Vec<Credit> {
-        let (replies, messages): (Vec<Credit>, _) = take(&mut self.brought).into_iter().partition(Credit::is_reply);
+        let (replies, messages): (Vec<Credit>, _) =
+            take(&mut self.brought).into_iter().partition(Credit::is_reply);
         self.replies.extend(replies.iter().map(|reply| reply.payment));
         let mut admitted = BTreeSet::new();
-        for message in
-            [true, false].into_iter().flat_map(|first| messages.iter().filter(move |one| one.has_money() == first))
+        for message in [true, false]
+            .into_iter()
+            .flat_map(|first| messages.iter().filter(move |one| one.has_money() == first))
         {
-            let all: usize =
-                self.held.iter().filter(|(object, _)| value.shard.contains(object)).map(|(_, count)| count).sum();
+            let all: usize = self
+                .held
+                .iter()
+                .filter(|(object, _)| value.shard.contains(object))
+                .map(|(_, count)| count)
+                .sum();
             let own = self.held.entry(message.payee).or_default();
             let reserved = if message.has_money() { 0 } else { self.arrivals_max / 2 };
             if *own + all + reserved < self.arrivals_max {
@@ -95,7 +103,10 @@ impl Objects {
                 false => refusals.push(message.refused("shard_busy", "")),
             }
         }
-        for receiver in self.finished.extract_if(.., |at, _| is_covered(value, at)).flat_map(|(_, receivers)| receivers)
+        for receiver in self
+            .finished
+            .extract_if(.., |at, _| is_covered(value, at))
+            .flat_map(|(_, receivers)| receivers)
         {
             *self.held.get_mut(&receiver).unwrap() -= 1;
         }
@@ -112,17 +123,29 @@ impl Objects {
     /// How many messages that call this method of an object were refused.
     #[must_use]
     pub fn missed(&self, object: &Address, method: u32) -> u64 {
-        let calls =
-            self.sent.values().filter(|sent| sent.payee == *object && sent.call().is_some_and(|call| call.0 == method));
-        calls.filter(|call| self.sent.get(&call.payment.reply()).is_some_and(is_refusal)).count() as u64
+        let calls = self.sent.values().filter(|sent| {
+            sent.payee == *object && sent.call().is_some_and(|call| call.0 == method)
+        });
+        calls.filter(|call| self.sent.get(&call.payment.reply()).is_some_and(is_refusal)).count()
+            as u64
     }
 
-    /// An operation has sent a reply. It must answer the message at `index` among those that wait for its sender.
-    fn answer(&mut self, at: (ShardAddress, u64), index: Option<usize>, reply: &Credit, is_ok: bool) -> Check {
-        let message = index.and_then(|index| self.waiting.entry(reply.payer).or_default().remove(index));
+    /// An operation has sent a reply. It must answer the message at `index` among those that wait
+    /// for its sender.
+    fn answer(
+        &mut self,
+        at: (ShardAddress, u64),
+        index: Option<usize>,
+        reply: &Credit,
+        is_ok: bool,
+    ) -> Check {
+        let message =
+            index.and_then(|index| self.waiting.entry(reply.payer).or_default().remove(index));
         let is_right = message.as_ref().is_some_and(|message| {
-            let is_whole = if is_ok { reply.amount <= message.amount } else { reply.amount == message.amount };
-            (reply.payment, reply.payee, is_refusal(reply)) == (message.payment.reply(), message.payer, !is_ok)
+            let is_whole =
+                if is_ok { reply.amount <= message.amount } else { reply.amount == message.amount };
+            (reply.payment, reply.payee, is_refusal(reply))
+                == (message.payment.reply(), message.payer, !is_ok)
                 && is_whole
         });
         hold!(NAME, is_right, "{reply:?} is sent, and the message is {message:?}");
@@ -133,16 +156,26 @@ impl Objects {
     /// A replica has run the operation at an ordinal of a shard.
     pub(super) fn ran(&mut self, at: (ShardAddress, u64), is_ok: bool, notes: Notes) -> Check {
         if let Some(known) = self.notes.insert(at, notes.clone()) {
-            hold!("15 one log", known == notes, "at {at:?} one replica has {notes:?}, another {known:?}");
+            hold!(
+                "15 one log",
+                known == notes,
+                "at {at:?} one replica has {notes:?}, another {known:?}"
+            );
             return Ok(());
         }
         let mut others = notes.sent.as_slice();
         match notes.due.and_then(|due| due.credit) {
             Some(reply) if reply.is_reply() => {
-                hold!(NAME, self.replies.remove(&reply.payment), "{reply:?} runs, and does not wait")
+                hold!(
+                    NAME,
+                    self.replies.remove(&reply.payment),
+                    "{reply:?} runs, and does not wait"
+                )
             }
             Some(message) => {
-                let (reply, rest) = others.split_last().ok_or_else(|| (NAME, format!("{message:?} gets no reply")))?;
+                let (reply, rest) = others
+                    .split_last()
+                    .ok_or_else(|| (NAME, format!("{message:?} gets no reply")))?;
                 self.answer(at, Some(0), reply, is_ok)?;
                 (self.delivered, others) = (self.delivered + 1, rest);
             }
@@ -150,14 +183,19 @@ impl Objects {
             None => {
                 for reply in others.iter().filter(|sent| sent.is_reply()) {
                     let mut waiting = self.waiting.entry(reply.payer).or_default().iter();
-                    let index = waiting.position(|message| message.payment.reply() == reply.payment);
+                    let index =
+                        waiting.position(|message| message.payment.reply() == reply.payment);
                     self.answer(at, index, reply, false)?;
                 }
             }
         }
         hold!(NAME, is_ok || others.is_empty(), "a failed call sends {others:?}");
         for credit in notes.sent {
-            hold!(NAME, self.sent.insert(credit.payment, credit.clone()).is_none(), "the id of {credit:?} is used");
+            hold!(
+                NAME,
+                self.sent.insert(credit.payment, credit.clone()).is_none(),
+                "the id of {credit:?} is used"
+            );
             self.uncut.entry(at).or_default().push(credit);
         }
         Ok(())
@@ -165,7 +203,10 @@ impl Objects {
 
     /// What objects send with a cut.
     pub(super) fn cut(&mut self, value: &CutValue) -> Vec<Credit> {
-        self.uncut.extract_if(.., |at, _| is_covered(value, at)).flat_map(|(_, sent)| sent).collect()
+        self.uncut
+            .extract_if(.., |at, _| is_covered(value, at))
+            .flat_map(|(_, sent)| sent)
+            .collect()
     }
 
     /// All that operations have sent since the last cuts.
@@ -173,28 +214,39 @@ impl Objects {
         take(&mut self.uncut).into_values().flatten().collect()
     }
 
-    /// A restart keeps every message that has not run, exactly once, and those that were waiting stay in front and in their order.
+    /// A restart keeps every message that has not run, exactly once, and those that were waiting
+    /// stay in front and in their order.
     pub(super) fn are_kept(&self, kept: &[Credit]) -> Check {
         let messages = || kept.iter().filter(|credit| !credit.is_reply());
         for (object, waiting) in &self.waiting {
-            let first =
-                messages().filter(|credit| credit.payee == *object).take(waiting.len()).map(|credit| credit.payment);
+            let first = messages()
+                .filter(|credit| credit.payee == *object)
+                .take(waiting.len())
+                .map(|credit| credit.payment);
             hold!(
                 NAME,
                 first.eq(waiting.iter().map(|credit| credit.payment)),
                 "a restart changes the queue of {object:?}"
             );
         }
-        let due = self.waiting.values().flatten().chain(&self.brought).filter(|credit| !credit.is_reply());
-        let (mut due, mut found): (Vec<_>, Vec<_>) =
-            (due.map(|credit| credit.payment).collect(), messages().map(|credit| credit.payment).collect());
+        let due = self
+            .waiting
+            .values()
+            .flatten()
+            .chain(&self.brought)
+            .filter(|credit| !credit.is_reply());
+        let (mut due, mut found): (Vec<_>, Vec<_>) = (
+            due.map(|credit| credit.payment).collect(),
+            messages().map(|credit| credit.payment).collect(),
+        );
         due.sort_unstable();
         found.sort_unstable();
         hold!(NAME, due == found, "a restart keeps the messages {found:?} instead of {due:?}");
         Ok(())
     }
 
-    /// Begins a restarted network with these messages and replies. `old` knows what was sent before, unless some of that is lost.
+    /// Begins a restarted network with these messages and replies. `old` knows what was sent
+    /// before, unless some of that is lost.
     pub(super) fn inherit(&mut self, kept: &[Credit], old: Option<&Objects>) {
         self.sent = old.map(|old| old.sent.clone()).unwrap_or_default();
         for credit in kept {

@@ -1,7 +1,7 @@
 //! The ordered log: what has run once has run so everywhere, and suspicions hold.
 //!
-//! A replica runs an entry with its own vote, before that is synced. So what has run counts from the sync on, as for the clients. Suspicions are
-//! checked when they are written.
+//! A replica runs an entry with its own vote, before that is synced. So what has run counts from
+//! the sync on, as for the clients. Suspicions are checked when they are written.
 
 use crate::hold;
 use crate::store::Store;
@@ -30,7 +30,8 @@ pub struct Ordered {
     ordinals: BTreeMap<Vec<u8>, u64>,
     /// Operations of which a replica has said that they never run.
     expired: BTreeSet<Vec<u8>>,
-    /// Epoch of the newest suspecting report of each replica, until it has executed that cut; with the committee, since a seat may pass on.
+    /// Epoch of the newest suspecting report of each replica, until it has executed that cut; with
+    /// the committee, since a seat may pass on.
     suspecting: BTreeMap<(NodeId, Digest), Epoch>,
     /// The newest agreed cut's log.
     heads: BTreeMap<ShardAddress, LogHead>,
@@ -55,7 +56,11 @@ impl Ordered {
     /// It has run.
     pub fn never_runs(&mut self, node: NodeId, id: OperationId) -> Check {
         let ordinal = self.ordinals.get(&id.0.0[..]);
-        hold!(ONCE, ordinal.is_none(), "{node} calls an operation expired that has run at {ordinal:?}");
+        hold!(
+            ONCE,
+            ordinal.is_none(),
+            "{node} calls an operation expired that has run at {ordinal:?}"
+        );
         self.expired.insert(id.0.0.to_vec());
         Ok(())
     }
@@ -70,7 +75,8 @@ impl Ordered {
 impl Watch {
     /// A replica starts from its store.
     pub fn starts(&mut self, replica: &Replica<ShardLedger>, store: &Store) {
-        let (node, current) = ((replica.me(), replica.committee().digest()), Epoch(replica.decided().0 + 1));
+        let (node, current) =
+            ((replica.me(), replica.committee().digest()), Epoch(replica.decided().0 + 1));
         let suspects = stored::reports(store, current).iter().any(|report| report.doubt);
         self.ordered.suspecting.remove(&node);
         if suspects {
@@ -90,19 +96,25 @@ impl Watch {
             self.after_closing(node, write, store)?;
             self.indexes_its_own(node, write)?;
             let Some(value) = &write.value else { continue };
-            let suspects = |committee: Digest| self.ordered.suspecting.get(&(node, committee)).copied();
+            let suspects =
+                |committee: Digest| self.ordered.suspecting.get(&(node, committee)).copied();
             match write.column {
                 Column::Report => {
-                    if let Some(report) = Report::from_bytes(value, usize::MAX).ok().filter(|report| report.doubt) {
+                    if let Some(report) =
+                        Report::from_bytes(value, usize::MAX).ok().filter(|report| report.doubt)
+                    {
                         self.ordered.suspecting.insert((node, report.committee), report.epoch);
                     }
                 }
                 Column::Cut => {
                     let stays = |epoch: Epoch| write.key < stored::epoch_key(epoch);
-                    self.ordered.suspecting.retain(|(other, _), epoch| *other != node || stays(*epoch));
+                    self.ordered
+                        .suspecting
+                        .retain(|(other, _), epoch| *other != node || stays(*epoch));
                 }
                 Column::LogVote if !write.key.is_empty() => {
-                    let suspects = suspects(LogVote::from_bytes(value, usize::MAX).unwrap().committee);
+                    let suspects =
+                        suspects(LogVote::from_bytes(value, usize::MAX).unwrap().committee);
                     hold!(
                         SUSPICION,
                         suspects.is_none(),
@@ -111,7 +123,8 @@ impl Watch {
                 }
                 Column::Entry if !self.ordered.suspecting.is_empty() => {
                     let header = Entry::from_bytes(value, usize::MAX).unwrap().signed.header;
-                    let suspects = suspects(header.committee).filter(|_| header.sequencer == node.replica);
+                    let suspects =
+                        suspects(header.committee).filter(|_| header.sequencer == node.replica);
                     hold!(
                         SUSPICION,
                         suspects.is_none(),
@@ -139,7 +152,11 @@ impl Watch {
             self.budgets.stores(node.shard, value.len());
         }
         let first = *self.ordered.ordinals.entry(id.to_vec()).or_insert(ordinal);
-        hold!(ONCE, first == ordinal, "{node} runs an operation at {ordinal} that has run at {first}");
+        hold!(
+            ONCE,
+            first == ordinal,
+            "{node} runs an operation at {ordinal} that has run at {first}"
+        );
         hold!(
             ONCE,
             !self.ordered.expired.contains(id),
@@ -161,16 +178,31 @@ impl Watch {
     pub(super) fn log_of(&mut self, value: &CutValue) -> Check {
         let before = self.ordered.heads.insert(value.shard, value.log).unwrap_or_default();
         let grows = value.log.end.position >= before.end.position && value.log.term >= before.term;
-        hold!(NAME, grows, "the log of cut {} of {} is {:?} after {before:?}", value.epoch, value.shard, value.log);
+        hold!(
+            NAME,
+            grows,
+            "the log of cut {} of {} is {:?} after {before:?}",
+            value.epoch,
+            value.shard,
+            value.log
+        );
         Ok(())
     }
 
     /// A proposal leaves: another sequencer takes a quorum of suspicions.
     pub(super) fn appoints(&mut self, from: NodeId, proposal: &Proposal) -> Check {
-        let quorum = self.shape.network.committee(from.shard).map_or(usize::MAX, |committee| committee.quorum());
+        let quorum = self
+            .shape
+            .network
+            .committee(from.shard)
+            .map_or(usize::MAX, |committee| committee.quorum());
         let suspects = proposal.reports.iter().filter(|report| report.doubt).count();
         let is_new = proposal.value.log.term == proposal.epoch && !proposal.reports.is_empty();
-        hold!(SUSPICION, !is_new || suspects >= quorum, "{from} proposes another sequencer upon {suspects} suspicions");
+        hold!(
+            SUSPICION,
+            !is_new || suspects >= quorum,
+            "{from} proposes another sequencer upon {suspects} suspicions"
+        );
         Ok(())
     }
 }

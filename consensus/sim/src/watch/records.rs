@@ -1,6 +1,8 @@
-//! Invariant 5: nothing signed leaves before its record is durable, and after any crash the same slot is answered with the
-//! same bytes. Slots: vote (committee, gateway, number), applied (header, bits), report (epoch, view), cut vote (epoch, view, phase),
-//! view change (epoch, view), header (epoch), batch (committee, number), log vote (term, position, phase), log entry (term, position).
+//! Invariant 5: nothing signed leaves before its record is durable, and after any crash the same
+//! slot is answered with the same bytes. Slots: vote (committee, gateway, number), applied (header,
+//! bits), report (epoch, view), cut vote (epoch, view, phase), view change (epoch, view), header
+//! (epoch), batch (committee, number), log vote (term, position, phase), log entry (term,
+//! position).
 
 use crate::hold;
 use crate::store::Store;
@@ -46,15 +48,25 @@ impl Records {
     fn vote(&mut self, from: NodeId, vote: &Vote, store: &Store) -> Check {
         let stored = store.durable(Column::Batch, &vote.header.0);
         let held = stored.is_some_and(|bytes| bytes.ends_with(&vote.to_bytes()));
-        hold!(NAME, held, "{from} sends a vote on batch {}/{} that a crash would lose", vote.gateway, vote.number);
+        hold!(
+            NAME,
+            held,
+            "{from} sends a vote on batch {}/{} that a crash would lose",
+            vote.gateway,
+            vote.number
+        );
         self.once(from, Slot::Vote(vote.committee, vote.gateway, vote.number), vote.digest())
     }
 
     fn log_vote(&mut self, from: NodeId, vote: &LogVote, store: &Store) -> Check {
         let (term, position, phase) = (vote.term, vote.point.position, vote.phase);
-        let held =
-            store.durable(Column::LogVote, &stored::log_vote_key(position, term, phase)) == Some(&vote.to_bytes());
-        hold!(NAME, held, "{from} sends a vote for entry {position} of term {term} that a crash would lose");
+        let held = store.durable(Column::LogVote, &stored::log_vote_key(position, term, phase))
+            == Some(&vote.to_bytes());
+        hold!(
+            NAME,
+            held,
+            "{from} sends a vote for entry {position} of term {term} that a crash would lose"
+        );
         self.once(from, Slot::LogVote(term, position, phase), vote.digest())
     }
 
@@ -64,10 +76,16 @@ impl Records {
         match message {
             Message::Batch(batch, vote) if batch.header.gateway == me => {
                 let digest = batch.header.digest();
-                let held =
-                    store.durable(Column::Batch, &digest.0).is_some_and(|bytes| bytes.starts_with(&batch.to_bytes()));
+                let held = store
+                    .durable(Column::Batch, &digest.0)
+                    .is_some_and(|bytes| bytes.starts_with(&batch.to_bytes()));
                 let header = &batch.header;
-                hold!(NAME, held, "{from} sends its batch {} that a crash would lose", header.number);
+                hold!(
+                    NAME,
+                    held,
+                    "{from} sends its batch {} that a crash would lose",
+                    header.number
+                );
                 self.once(from, Slot::Batch(header.committee, header.number), digest)?;
                 vote.as_ref().map_or(Ok(()), |vote| self.vote(from, vote, store))
             }
@@ -77,26 +95,50 @@ impl Records {
                 own.map_or(Ok(()), |vote| self.vote(from, &vote, store))
             }
             Message::Applied(applied) if applied.replica == me => {
-                let stored = store.durable(Column::Applied, &stored::applied_key(&applied.header, me));
+                let stored =
+                    store.durable(Column::Applied, &stored::applied_key(&applied.header, me));
                 let stored = stored.and_then(|bytes| Applied::from_bytes(bytes, usize::MAX).ok());
                 let held = stored.is_some_and(|record| applied.bits.is_subset(&record.bits));
-                hold!(NAME, held, "{from} sends an applied record for {} that a crash would lose", applied.header);
-                self.once(from, Slot::Applied(applied.header, applied.bits.clone()), applied.digest())
+                hold!(
+                    NAME,
+                    held,
+                    "{from} sends an applied record for {} that a crash would lose",
+                    applied.header
+                );
+                self.once(
+                    from,
+                    Slot::Applied(applied.header, applied.bits.clone()),
+                    applied.digest(),
+                )
             }
             Message::Report(report) if report.replica == me => {
-                let held = store.durable(Column::Report, &stored::view_key(report.epoch, report.view))
+                let held = store
+                    .durable(Column::Report, &stored::view_key(report.epoch, report.view))
                     == Some(&report.to_bytes());
-                hold!(NAME, held, "{from} sends a report for {}/{} that a crash would lose", report.epoch, report.view);
+                hold!(
+                    NAME,
+                    held,
+                    "{from} sends a report for {}/{} that a crash would lose",
+                    report.epoch,
+                    report.view
+                );
                 self.once(from, Slot::Report(report.epoch, report.view), report.digest())
             }
             Message::CutVote(vote) if vote.replica == me => {
                 let key = stored::phase_key(vote.epoch, vote.view, vote.phase);
                 let held = store.durable(Column::CutVote, &key) == Some(&vote.to_bytes());
-                hold!(NAME, held, "{from} sends a cut vote for {}/{} that a crash would lose", vote.epoch, vote.view);
+                hold!(
+                    NAME,
+                    held,
+                    "{from} sends a cut vote for {}/{} that a crash would lose",
+                    vote.epoch,
+                    vote.view
+                );
                 self.once(from, Slot::CutVote(vote.epoch, vote.view, vote.phase), vote.digest())
             }
             Message::ViewChange(change, _) if change.replica == me => {
-                let held = store.durable(Column::ViewChange, &stored::view_key(change.epoch, change.view))
+                let held = store
+                    .durable(Column::ViewChange, &stored::view_key(change.epoch, change.view))
                     == Some(&change.to_bytes());
                 hold!(
                     NAME,
@@ -110,8 +152,9 @@ impl Records {
             Message::HeaderSignature(signed) if signed.signature.replica == me => {
                 let epoch = signed.header.epoch;
                 let stored = store.durable(Column::OwnHeader, &stored::epoch_key(epoch));
-                let stored =
-                    stored.and_then(|bytes| StoredHeader::from_bytes(bytes, usize::MAX).ok()).and_then(|s| s.signed);
+                let stored = stored
+                    .and_then(|bytes| StoredHeader::from_bytes(bytes, usize::MAX).ok())
+                    .and_then(|s| s.signed);
                 hold!(
                     NAME,
                     stored.as_ref() == Some(&**signed),
@@ -122,9 +165,15 @@ impl Records {
             Message::LogVote(vote) if vote.replica == me => self.log_vote(from, vote, store),
             Message::Entry(entry, vote) if entry.signed.header.sequencer == me => {
                 let header = &entry.signed.header;
-                let held = store.durable(Column::Entry, &stored::log_key(header.position, header.term));
+                let held =
+                    store.durable(Column::Entry, &stored::log_key(header.position, header.term));
                 let held = held == Some(&entry.to_bytes());
-                hold!(NAME, held, "{from} sends its entry {} that a crash would lose", header.position);
+                hold!(
+                    NAME,
+                    held,
+                    "{from} sends its entry {} that a crash would lose",
+                    header.position
+                );
                 self.once(from, Slot::Entry(header.term, header.position), header.digest())?;
                 vote.as_ref().map_or(Ok(()), |vote| self.log_vote(from, vote, store))
             }

@@ -1,7 +1,8 @@
 //! Invariant 36: a new genesis keeps all money and all that was final, and repeats nothing.
 //!
-//! If the newest cut of every shard has survived, the plain ledger makes the last cut too, and all accounts have to agree. If stores are
-//! lost, the accounts have to follow from the payments that still count. Then a new watch begins with the start states.
+//! If the newest cut of every shard has survived, the plain ledger makes the last cut too, and all
+//! accounts have to agree. If stores are lost, the accounts have to follow from the payments that
+//! still count. Then a new watch begins with the start states.
 
 use super::{Broken, Check, Watch};
 use crate::hold;
@@ -24,21 +25,29 @@ type Accounts = BTreeMap<Address, (i128, u64)>;
 impl Watch {
     /// The payments that a last cut has made, in its order.
     fn made(&self, report: &Report) -> Result<Vec<Payment>, Broken> {
-        let signed = |id: &String| self.payments.get(&PaymentId(Digest(hex(id)))).map(|signed| signed.payment.clone());
+        let signed = |id: &String| {
+            self.payments.get(&PaymentId(Digest(hex(id)))).map(|signed| signed.payment.clone())
+        };
         report
             .payments
             .iter()
-            .map(|made| signed(&made.id).ok_or_else(|| (NAME, format!("nobody has signed {made:?}"))))
+            .map(|made| {
+                signed(&made.id).ok_or_else(|| (NAME, format!("nobody has signed {made:?}")))
+            })
             .collect()
     }
 
     /// Whether a payment is in a cut that the restart has kept.
     fn is_kept(&self, payment: &Payment, report: &Report) -> bool {
         let shard = payment.payer.address().shard(self.shape.level);
-        self.model.joined.get(&payment.id()).is_some_and(|epoch| epoch.0 <= report.shards[shard.index() as usize].epoch)
+        self.model
+            .joined
+            .get(&payment.id())
+            .is_some_and(|epoch| epoch.0 <= report.shards[shard.index() as usize].epoch)
     }
 
-    /// Every final payment counts, unless the report has a doubt about some shard. Another shard may have lost the money that funded it.
+    /// Every final payment counts, unless the report has a doubt about some shard. Another shard
+    /// may have lost the money that funded it.
     pub(crate) fn keeps_finals(&self, report: &Report) -> Check {
         let made: BTreeSet<PaymentId> = self.made(report)?.iter().map(Payment::id).collect();
         hold!(NAME, made.len() == report.payments.len(), "the last cut makes a payment twice");
@@ -61,12 +70,20 @@ impl Watch {
         Ok(())
     }
 
-    /// The accounts of a network without objects, from its genesis and the payments that count. It leaves the seqs at 0.
+    /// The accounts of a network without objects, from its genesis and the payments that count. It
+    /// leaves the seqs at 0.
     pub(crate) fn replayed(&self, report: &Report) -> Result<Accounts, Broken> {
         let genesis = &self.shape.genesis;
-        let mut accounts: Accounts =
-            genesis.accounts.iter().map(|(address, amount)| (*address, (amount.0.into(), 0))).collect();
-        let kept = self.payments.values().map(|signed| &signed.payment).filter(|payment| self.is_kept(payment, report));
+        let mut accounts: Accounts = genesis
+            .accounts
+            .iter()
+            .map(|(address, amount)| (*address, (amount.0.into(), 0)))
+            .collect();
+        let kept = self
+            .payments
+            .values()
+            .map(|signed| &signed.payment)
+            .filter(|payment| self.is_kept(payment, report));
         for payment in kept.chain(&self.made(report)?) {
             let (payer, amount) = (payment.payer.address(), i128::from(payment.amount.0));
             let fees = genesis
@@ -80,15 +97,23 @@ impl Watch {
         Ok(accounts)
     }
 
-    /// Makes the last cut in the plain ledger, and returns its accounts. `bases` has the ledger of each shard at its newest cut.
-    pub(crate) fn last_cut(&mut self, cut: &LastCut, bases: Vec<ShardLedger>) -> Result<Accounts, Broken> {
+    /// Makes the last cut in the plain ledger, and returns its accounts. `bases` has the ledger of
+    /// each shard at its newest cut.
+    pub(crate) fn last_cut(
+        &mut self,
+        cut: &LastCut,
+        bases: Vec<ShardLedger>,
+    ) -> Result<Accounts, Broken> {
         let mut gas_fees = Vec::new();
         for base in bases {
-            let (shard, entries) = (base.shard(), cut.entries.iter().filter(|(shard, _)| *shard == base.shard()));
+            let (shard, entries) =
+                (base.shard(), cut.entries.iter().filter(|(shard, _)| *shard == base.shard()));
             let entries: Vec<_> = entries.map(|(_, entry)| Arc::new(entry.clone())).collect();
             let last = entries.last().map(|entry| &entry.signed.header);
-            let end =
-                last.map_or(base.parts().log, |header| LogPoint { position: header.position, entry: header.digest() });
+            let end = last.map_or(base.parts().log, |header| LogPoint {
+                position: header.position,
+                entry: header.digest(),
+            });
             let (mut copy, mut executed) = (base.clone(), Vec::new());
             for entry in &entries {
                 let (done, changes) = copy.lend_objects().run(std::slice::from_ref(entry));
@@ -98,7 +123,11 @@ impl Watch {
             for ran in executed.iter().flat_map(|executed| &executed.ran) {
                 let node = self.shape.network.seats(shard).next().unwrap();
                 self.outcome(node, &ran.id.0.0, &(ran.ordinal, ran.outcome.clone()).to_bytes())?;
-                self.model.objects.ran((shard, ran.ordinal), ran.outcome.is_ok(), ran.notes.clone())?;
+                self.model.objects.ran(
+                    (shard, ran.ordinal),
+                    ran.outcome.is_ok(),
+                    ran.notes.clone(),
+                )?;
             }
             self.gas.runs_entries(&base, &entries.into_iter().zip(executed).collect::<Vec<_>>())?;
             gas_fees.push((shard, self.gas.cut_at(shard, end)? as i128));
@@ -114,7 +143,8 @@ impl Watch {
             .collect())
     }
 
-    /// The watch of the network that continues this one. `is_exact`: [`Watch::last_cut`] has been made.
+    /// The watch of the network that continues this one. `is_exact`: [`Watch::last_cut`] has been
+    /// made.
     pub(crate) fn successor(&self, shape: Arc<Shape>, cut: &LastCut, is_exact: bool) -> Watch {
         let mut next = Watch::new(shape.clone());
         next.payments = self.payments.clone();
@@ -126,7 +156,8 @@ impl Watch {
         next
     }
 
-    /// The start states have these accounts, but for the money that a split moves between registries. Seqs count only if `has_seqs`.
+    /// The start states have these accounts, but for the money that a split moves between
+    /// registries. Seqs count only if `has_seqs`.
     pub(crate) fn starts_with(&self, expected: &Accounts, old_level: u8, has_seqs: bool) -> Check {
         let registries: BTreeMap<Address, Address> = self
             .shape
@@ -136,12 +167,17 @@ impl Watch {
             .collect();
         let mut differences = expected.clone();
         for (address, account) in self.model.accounts_of(ShardAddress::ROOT) {
-            let (balance, next) = differences.entry(*registries.get(address).unwrap_or(address)).or_default();
+            let (balance, next) =
+                differences.entry(*registries.get(address).unwrap_or(address)).or_default();
             *balance -= account.balance;
             *next = if has_seqs { next.abs_diff(account.next) } else { 0 };
         }
         differences.retain(|_, difference| *difference != (0, 0));
-        hold!(NAME, differences.is_empty(), "the start states lack these balances and seqs: {differences:?}");
+        hold!(
+            NAME,
+            differences.is_empty(),
+            "the start states lack these balances and seqs: {differences:?}"
+        );
         Ok(())
     }
 }

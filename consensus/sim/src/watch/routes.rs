@@ -1,5 +1,6 @@
-//! Invariant 35: a credit travels along its route and only between adjacent shards. The credits between two shards arrive in order, and a shard
-//! that passes a credit on keeps no account, event, history row or index row for it.
+//! Invariant 35: a credit travels along its route and only between adjacent shards. The credits
+//! between two shards arrive in order, and a shard that passes a credit on keeps no account, event,
+//! history row or index row for it.
 
 use crate::hold;
 use crate::shape::Shape;
@@ -59,7 +60,8 @@ impl Watch {
     /// A replica sends a message to another one.
     ///
     /// # Errors
-    /// Credits or a request for them go to a shard that is not adjacent, or the credits are not those of the plain ledger.
+    /// Credits or a request for them go to a shard that is not adjacent, or the credits are not
+    /// those of the plain ledger.
     pub fn sends(&self, from: NodeId, to: NodeId, message: &Message) -> Check {
         let (source, parcels) = match message {
             _ if self.liars.contains(&from) => return Ok(()),
@@ -77,21 +79,29 @@ impl Watch {
             "{from} sends {} about the channel between {source} and {destination} to {to}",
             message.kind()
         );
-        let Some(Stretch(parcels)) = parcels.filter(|_| self.rogue != Some(source)) else { return Ok(()) };
+        let Some(Stretch(parcels)) = parcels.filter(|_| self.rogue != Some(source)) else {
+            return Ok(());
+        };
         let outbox = self.model.outboxes.get(&(source, destination)).map_or(&[][..], Vec::as_slice);
         for (number, credit) in parcels.iter().flat_map(Parcel::numbered) {
             let issued = outbox.get(number as usize);
             hold!(
                 NAME,
                 issued == Some(&(credit.payment, credit.payee, credit.amount.0)),
-                "{from} sends {credit:?} as credit {number} from {source} to {destination}, which is {issued:?}"
+                "{from} sends {credit:?} as credit {number} from {source} to {destination}, which \
+                 is {issued:?}"
             );
         }
         Ok(())
     }
 
     /// The channels that a header lists are those of the plain ledger.
-    pub(super) fn lists_channels(&self, node: NodeId, epoch: Epoch, changes: &LinkChanges) -> Check {
+    pub(super) fn lists_channels(
+        &self,
+        node: NodeId,
+        epoch: Epoch,
+        changes: &LinkChanges,
+    ) -> Check {
         let Totals { sent, received, .. } = &self.model.totals[&node.shard][epoch.0 as usize];
         for change in changes.0.iter() {
             let is_same = |plain: &BTreeMap<ShardAddress, (u64, u128)>, listed: Channel| {
@@ -101,21 +111,30 @@ impl Watch {
             hold!(
                 NAME,
                 is_right && self.model.routes.are_adjacent(node.shard, change.peer),
-                "header {epoch} of {node} lists {change:?}, and the plain ledger has {sent:?} and {received:?}"
+                "header {epoch} of {node} lists {change:?}, and the plain ledger has {sent:?} and \
+                 {received:?}"
             );
         }
         Ok(())
     }
 
-    /// A replica writes histories only for its own accounts, and indexes only the credits that begin or end in its shard.
+    /// A replica writes histories only for its own accounts, and indexes only the credits that
+    /// begin or end in its shard.
     pub(super) fn indexes_its_own(&self, node: NodeId, write: &Write) -> Check {
-        let Some(key) = write.key.first_chunk::<32>().filter(|_| write.value.is_some()) else { return Ok(()) };
+        let Some(key) = write.key.first_chunk::<32>().filter(|_| write.value.is_some()) else {
+            return Ok(());
+        };
         let is_own = match write.column {
             Column::History => node.shard.contains(&Address(*key)),
             Column::Credited => {
                 let id = PaymentId(Digest(*key));
                 let signed = self.payments.get(&id).map(|signed| [signed.payment.payee; 2]);
-                let ends = signed.or(self.model.objects.sent.get(&id).map(|credit| [credit.payer, credit.payee]));
+                let ends = signed.or(self
+                    .model
+                    .objects
+                    .sent
+                    .get(&id)
+                    .map(|credit| [credit.payer, credit.payee]));
                 ends.is_none_or(|ends| ends.iter().any(|end| node.shard.contains(end)))
             }
             _ => true,

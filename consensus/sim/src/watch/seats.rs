@@ -9,7 +9,9 @@ use smt_types::cut::Decision;
 use smt_types::hierarchy::round_us;
 use smt_types::message::{Message, NodeId};
 use smt_types::vote::Applied;
-use smt_types::{Canonical, Digest, Epoch, PaymentId, Reconfiguration, ShardAddress, SnapshotHeader};
+use smt_types::{
+    Canonical, Digest, Epoch, PaymentId, Reconfiguration, ShardAddress, SnapshotHeader,
+};
 use std::collections::{BTreeMap, BTreeSet};
 
 const FINAL: &str = "19 what is final is in its committee's cuts";
@@ -33,7 +35,8 @@ pub struct Seats {
     late: BTreeMap<Digest, Vec<PaymentId>>,
     /// Replicas that have been seen to hold the hand-over to a committee.
     entitled: BTreeSet<(NodeId, Digest)>,
-    /// Payments of closing cuts for which no store has been seen to have a receipt, each with the batches that have it there.
+    /// Payments of closing cuts for which no store has been seen to have a receipt, each with the
+    /// batches that have it there.
     unreceipted: BTreeMap<PaymentId, Vec<(Digest, u16)>>,
     /// Changes of rules that have taken effect.
     pub upgrades: u64,
@@ -80,7 +83,10 @@ impl Seats {
     /// A payment of a closing cut that has no receipt yet.
     #[must_use]
     pub fn open(&self) -> Option<String> {
-        self.unreceipted.keys().next().map(|id| format!("{id} is in a closing cut, and no store has a receipt for it"))
+        self.unreceipted
+            .keys()
+            .next()
+            .map(|id| format!("{id} is in a closing cut, and no store has a receipt for it"))
     }
 }
 
@@ -89,7 +95,8 @@ impl Watch {
     pub fn receipts(&mut self, store: &Store) {
         let quorum = self.shape.network.committees[0].quorum();
         let is_signed = |(batch, index): &(Digest, u16)| {
-            stored::applied(store, batch).iter().filter(|record| record.bits.get(*index)).count() >= quorum
+            stored::applied(store, batch).iter().filter(|record| record.bits.get(*index)).count()
+                >= quorum
         };
         self.seats.unreceipted.retain(|_, positions| !positions.iter().any(is_signed));
     }
@@ -102,23 +109,42 @@ impl Watch {
             return Ok(());
         }
         let (end, joined) = (self.seats.ends[committee], self.model.joined.get(&id));
-        hold!(FINAL, joined.is_some_and(|at| *at <= end), "{id} is final after closing cut {end}, and in {joined:?}");
+        hold!(
+            FINAL,
+            joined.is_some_and(|at| *at <= end),
+            "{id} is final after closing cut {end}, and in {joined:?}"
+        );
         Ok(())
     }
 
     /// A cut is agreed.
     pub(super) fn committee_of(&mut self, decision: &Decision) -> Check {
         let (value, committee) = (&decision.value, decision.commits.committee);
-        hold!(NAMES, !self.seats.closed.contains(&committee), "a closed committee decides cut {}", value.epoch);
-        let is_own = value.bits.iter().all(|entry| self.seats.batches.get(&entry.header) == Some(&committee));
-        hold!(NAMES, is_own, "cut {} of {} has a batch of another committee", value.epoch, value.shard);
+        hold!(
+            NAMES,
+            !self.seats.closed.contains(&committee),
+            "a closed committee decides cut {}",
+            value.epoch
+        );
+        let is_own = value
+            .bits
+            .iter()
+            .all(|entry| self.seats.batches.get(&entry.header) == Some(&committee));
+        hold!(
+            NAMES,
+            is_own,
+            "cut {} of {} has a batch of another committee",
+            value.epoch,
+            value.shard
+        );
         if let Some(Reconfiguration::Seat(_)) = value.announced {
             self.seats.ends.entry(committee).or_insert(Epoch(value.epoch.0 + 1));
         }
         if let Some(Reconfiguration::Budgets(budgets)) = value.announced {
             self.budgets.announces(value.shard, budgets)?;
         }
-        let before = self.seats.newest.remove(&value.shard).and_then(|(before, _)| before.value.announced);
+        let before =
+            self.seats.newest.remove(&value.shard).and_then(|(before, _)| before.value.announced);
         self.seats.newest.insert(value.shard, (decision.clone(), before));
         Ok(())
     }
@@ -141,12 +167,22 @@ impl Watch {
             Some(Reconfiguration::Rules(rules)) => (false, rules),
             Some(Reconfiguration::Budgets(_)) | None => (false, before.rules),
         };
-        let follows = header.committee == before.next && header.is_closing() == closes && header.rules == rules;
-        hold!(NAMES, follows, "header {epoch} of {shard} has other committees or rules than {announced:?} gives");
+        let follows = header.committee == before.next
+            && header.is_closing() == closes
+            && header.rules == rules;
+        hold!(
+            NAMES,
+            follows,
+            "header {epoch} of {shard} has other committees or rules than {announced:?} gives"
+        );
         self.seats.upgrades += u64::from(header.rules != before.rules);
         let length = round_us(u64::from(self.shape.genesis.epoch_ms) * 1_000);
         let [last, first] = [before, header].map(|header| header.dense.time_us.div_ceil(length));
-        hold!(ROUNDS, !before.is_closing() || last < first, "header {epoch} of {shard} hides the closing one");
+        hold!(
+            ROUNDS,
+            !before.is_closing() || last < first,
+            "header {epoch} of {shard} hides the closing one"
+        );
         Ok(())
     }
 
@@ -155,7 +191,12 @@ impl Watch {
         let (value, committee) = (&decision.value, decision.commits.committee);
         let finals = self.seats.finals.remove(&committee).unwrap_or_default();
         let lost = finals.iter().find(|id| !self.model.joined.contains_key(id));
-        hold!(FINAL, lost.is_none(), "{lost:?} is final, and in no cut up to closing cut {}", value.epoch);
+        hold!(
+            FINAL,
+            lost.is_none(),
+            "{lost:?} is final, and in no cut up to closing cut {}",
+            value.epoch
+        );
         self.seats.closed.insert(committee);
         self.seats.ends.insert(committee, value.epoch);
         for entry in value.bits.iter() {
@@ -164,36 +205,56 @@ impl Watch {
                 self.seats.unreceipted.entry(id).or_default().push((entry.header, index));
             }
         }
-        self.certified.retain(|slot, id| !value.shard.contains(&slot.payer) || self.model.joined.contains_key(id));
+        self.certified.retain(|slot, id| {
+            !value.shard.contains(&slot.payer) || self.model.joined.contains_key(id)
+        });
         Ok(())
     }
 
-    /// A replica is about to write a record. After its closing report that is no new vote, and what it adds as applied is noted.
+    /// A replica is about to write a record. After its closing report that is no new vote, and what
+    /// it adds as applied is noted.
     pub(super) fn after_closing(&mut self, node: NodeId, write: &Write, store: &Store) -> Check {
-        let Some(bytes) = write.value.as_ref().filter(|_| !self.seats.ends.is_empty()) else { return Ok(()) };
+        let Some(bytes) = write.value.as_ref().filter(|_| !self.seats.ends.is_empty()) else {
+            return Ok(());
+        };
         let has_closed = |committee: &Digest| {
-            let is_past =
-                |end: &Epoch| !stored::reports(store, *end).is_empty() || stored::decision(store, *end).is_some();
+            let is_past = |end: &Epoch| {
+                !stored::reports(store, *end).is_empty() || stored::decision(store, *end).is_some()
+            };
             self.seats.ends.get(committee).is_some_and(is_past)
         };
         match write.column {
             Column::Batch => {
                 let (_, vote) = StoredBatch::from_bytes(bytes, usize::MAX).unwrap();
-                let Some(vote) = vote.filter(|vote| has_closed(&vote.committee)) else { return Ok(()) };
-                let is_old = stored::batch(store, &vote.header).is_some_and(|(_, own)| own.is_some());
-                hold!(NAMES, is_old, "{node} votes on batch {}/{} after it has closed", vote.gateway, vote.number);
+                let Some(vote) = vote.filter(|vote| has_closed(&vote.committee)) else {
+                    return Ok(());
+                };
+                let is_old =
+                    stored::batch(store, &vote.header).is_some_and(|(_, own)| own.is_some());
+                hold!(
+                    NAMES,
+                    is_old,
+                    "{node} votes on batch {}/{} after it has closed",
+                    vote.gateway,
+                    vote.number
+                );
             }
             Column::Applied => {
                 let applied = Applied::from_bytes(bytes, usize::MAX).unwrap();
-                // With the hand-over here, it may be storing what an earlier key of its seat has signed.
-                let is_over =
-                    |end: &Epoch| stored::hand_overs(store, node.shard).iter().any(|last| last.header.epoch == *end);
+                // With the hand-over here, it may be storing what an earlier key of its seat has
+                // signed.
+                let is_over = |end: &Epoch| {
+                    stored::hand_overs(store, node.shard)
+                        .iter()
+                        .any(|last| last.header.epoch == *end)
+                };
                 if applied.replica == node.replica
                     && has_closed(&applied.committee)
                     && !is_over(&self.seats.ends[&applied.committee])
                 {
                     let before = stored::applied_by(store, &applied.header, applied.replica);
-                    let new = before.map_or(applied.bits.clone(), |before| applied.bits.without(&before.bits));
+                    let new = before
+                        .map_or(applied.bits.clone(), |before| applied.bits.without(&before.bits));
                     let batch = self.batches.get(&applied.header);
                     let ids = new.iter().filter_map(|index| Some(batch?[usize::from(index)].1));
                     self.seats.late.insert(applied.digest(), ids.collect());
@@ -204,17 +265,24 @@ impl Watch {
         Ok(())
     }
 
-    /// A replica signs under a new name only if it can show the hand-over. Late applied records are for payments in cuts.
+    /// A replica signs under a new name only if it can show the hand-over. Late applied records are
+    /// for payments in cuts.
     pub(super) fn names(&mut self, from: NodeId, message: &Message, store: &Store) -> Check {
         let committee = match message {
             Message::Vote(vote, _) if vote.replica == from.replica => vote.committee,
             Message::Report(report) if report.replica == from.replica => report.committee,
             Message::CutVote(vote) if vote.replica == from.replica => vote.committee,
             Message::LogVote(vote) if vote.replica == from.replica => vote.committee,
-            Message::Applied(applied) if applied.replica == from.replica && !self.seats.late.is_empty() => {
+            Message::Applied(applied)
+                if applied.replica == from.replica && !self.seats.late.is_empty() =>
+            {
                 let late = self.seats.late.remove(&applied.digest()).unwrap_or_default();
                 let uncut = late.iter().find(|id| !self.model.joined.contains_key(id));
-                hold!(NAMES, uncut.is_none(), "{from} has closed, and signs {uncut:?} as applied, which is in no cut");
+                hold!(
+                    NAMES,
+                    uncut.is_none(),
+                    "{from} has closed, and signs {uncut:?} as applied, which is in no cut"
+                );
                 return Ok(());
             }
             _ => return Ok(()),
@@ -222,10 +290,16 @@ impl Watch {
         let genesis = self.shape.network.committee(from.shard).unwrap();
         if committee != genesis.digest() && self.seats.entitled.insert((from, committee)) {
             let hand_overs = stored::hand_overs(store, from.shard);
-            let own = hand_overs.iter().find(|own| own.successor().is_ok_and(|next| next.digest() == committee));
+            let own = hand_overs
+                .iter()
+                .find(|own| own.successor().is_ok_and(|next| next.digest() == committee));
             let row = own.map(stored::put_hand_over);
             let is_durable = row.is_some_and(|row| store.durable(row.column, &row.key).is_some());
-            hold!(NAMES, is_durable, "{from} signs for a committee whose hand-over a crash would lose");
+            hold!(
+                NAMES,
+                is_durable,
+                "{from} signs for a committee whose hand-over a crash would lose"
+            );
         }
         Ok(())
     }

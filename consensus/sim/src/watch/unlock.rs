@@ -1,4 +1,5 @@
-//! Contested slots: the rule of the cut, computed a second time from proposals; the freeze; and that nothing final is void.
+//! Contested slots: the rule of the cut, computed a second time from proposals; the freeze; and
+//! that nothing final is void.
 
 use crate::hold;
 use crate::watch::{Check, Watch};
@@ -13,7 +14,8 @@ const NAME: &str = "unlock";
 /// What reports and cuts have said of contested slots.
 #[derive(Clone, Debug, Default)]
 pub struct Listings {
-    /// Slots that each replica's reports list, by epoch, with the payments applied there that the first such report named.
+    /// Slots that each replica's reports list, by epoch, with the payments applied there that the
+    /// first such report named.
     listed: BTreeMap<(NodeId, Epoch), BTreeMap<Slot, BTreeSet<PaymentId>>>,
 }
 
@@ -36,14 +38,20 @@ impl Watch {
         }
     }
 
-    /// A replica signs a payment as applied under `open`: it has not done so at a slot that its last report had frozen.
+    /// A replica signs a payment as applied under `open`: it has not done so at a slot that its
+    /// last report had frozen.
     pub(super) fn is_not_frozen(&self, from: NodeId, id: PaymentId, open: Epoch) -> Check {
         let Some(slot) = self.payments.get(&id).map(|p| p.payment.slot()) else { return Ok(()) };
         // An open epoch above the cut to come says that the report for that cut has been signed.
-        let listed = self.listings.listed.get(&(from, Epoch(open.0 - 1))).and_then(|slots| slots.get(&slot));
+        let listed =
+            self.listings.listed.get(&(from, Epoch(open.0 - 1))).and_then(|slots| slots.get(&slot));
         let decided = self.model.epoch(from.shard).0 + 1 >= open.0;
         if let Some(applied) = listed.filter(|_| !decided) {
-            hold!(NAME, applied.contains(&id), "{from} applies {id} at {slot:?}, which it has frozen");
+            hold!(
+                NAME,
+                applied.contains(&id),
+                "{from} applies {id} at {slot:?}, which it has frozen"
+            );
         }
         Ok(())
     }
@@ -55,7 +63,12 @@ impl Watch {
         }
         for slot in proposal.value.voids.iter() {
             for report in proposal.reports.iter() {
-                hold!(NAME, report.lists(slot), "{from} voids {slot:?}, against the report of {}", report.replica);
+                hold!(
+                    NAME,
+                    report.lists(slot),
+                    "{from} voids {slot:?}, against the report of {}",
+                    report.replica
+                );
                 let applied = self.applied_at(report, slot);
                 hold!(
                     NAME,
@@ -77,7 +90,12 @@ impl Watch {
             let slot = self.payments.get(id).map(|payment| payment.payment.slot());
             slot.is_some_and(|slot| value.voids.binary_search(&slot).is_ok())
         });
-        hold!(NAME, lost.is_none(), "cut {} voids the slot of {lost:?}, which is final", value.epoch);
+        hold!(
+            NAME,
+            lost.is_none(),
+            "cut {} voids the slot of {lost:?}, which is final",
+            value.epoch
+        );
         Ok(())
     }
 }

@@ -12,17 +12,21 @@ impl World {
         self.random.shuffle(&mut chosen);
         let plot = self.faults.plot;
         // Only the first sequencer is certain to be one.
-        if let Some(first) =
-            chosen.iter().position(|node| self.nodes[*node].id.replica.0 == 0).filter(|_| plot.is_some())
+        if let Some(first) = chosen
+            .iter()
+            .position(|node| self.nodes[*node].id.replica.0 == 0)
+            .filter(|_| plot.is_some())
         {
             chosen.swap(0, first);
         }
         for (nth, node) in chosen.into_iter().take(self.faults.liars).enumerate() {
             let own = Liar::draw(node, nth >= bearable, &mut self.random);
-            let plotting = plot.filter(|_| nth < bearable).map(|lies| Liar::new(node, lies.to_vec()));
+            let plotting =
+                plot.filter(|_| nth < bearable).map(|lies| Liar::new(node, lies.to_vec()));
             let (id, mut liar) = (self.nodes[node].id, plotting.unwrap_or(own));
             if self.faults.small.is_some() {
-                self.nodes[node].improviser = Some(Improviser::draw(&self.shape, id, node as u64, &mut self.random));
+                self.nodes[node].improviser =
+                    Some(Improviser::draw(&self.shape, id, node as u64, &mut self.random));
                 if plot.is_none() && self.random.chance(500) {
                     liar = Liar::new(node, Vec::new());
                 }
@@ -50,13 +54,15 @@ impl World {
         let (now, Node { id, improviser, replica, store, .. }) = (self.now, &mut self.nodes[from]);
         let (id, Some(improviser)) = (*id, improviser) else { return Ok(()) };
         let epoch = replica.as_ref().map_or(Epoch(0), Replica::decided);
-        let (wait, sent) = (improviser.pause(&mut self.random), improviser.act(now, epoch, &mut self.random));
+        let (wait, sent) =
+            (improviser.pause(&mut self.random), improviser.act(now, epoch, &mut self.random));
         // Its replica must take these batches for its own, or it would stop voting.
         store.write(&improviser.take_writes());
         for (receivers, message) in sent {
             self.count("lie: improvises");
             self.watch.hears(id, &message)?;
-            let is_meant = |node: &Node| node.id.shard == id.shard && node.id != id && node.me == node.id;
+            let is_meant =
+                |node: &Node| node.id.shard == id.shard && node.id != id && node.me == node.id;
             for to in self.machines(|node| is_meant(node) && receivers.contains(&node.id.replica)) {
                 self.send(0, from, to, &message);
             }
@@ -67,8 +73,11 @@ impl World {
 
     /// The rogue shard signs its next header, and sends it to some replicas.
     pub(super) fn forge(&mut self) {
-        // It goes on for a while after the faults, but then it lets the objects that it pays finish their work.
-        let Some(rogue) = self.rogue.as_mut().filter(|_| !self.calm || self.now < self.end + 10_000_000) else {
+        // It goes on for a while after the faults, but then it lets the objects that it pays finish
+        // their work.
+        let Some(rogue) =
+            self.rogue.as_mut().filter(|_| !self.calm || self.now < self.end + 10_000_000)
+        else {
             return;
         };
         let (shard, wait) = (rogue.shard, rogue.pause(&mut self.random));
@@ -76,8 +85,10 @@ impl World {
         self.watch.forges(&bundle);
         self.count("forged header");
         trick.into_iter().for_each(|trick| self.count(trick.name()));
-        let (from, share) = (self.machines(|node| node.id.shard == shard)[0], self.random.pick(&[300, 600, 1_000]));
-        let receivers = self.machines(|node| node.id.shard == bundle.destination && node.me == node.id);
+        let (from, share) =
+            (self.machines(|node| node.id.shard == shard)[0], self.random.pick(&[300, 600, 1_000]));
+        let receivers =
+            self.machines(|node| node.id.shard == bundle.destination && node.me == node.id);
         let message = Rc::new(Message::Credits(Box::new(bundle)));
         for to in receivers {
             if self.random.chance(share) {
@@ -87,14 +98,19 @@ impl World {
         self.at(wait, Event::Forge);
     }
 
-    /// A liar has received a message, and may send something to all that no honest replica could send yet.
+    /// A liar has received a message, and may send something to all that no honest replica could
+    /// send yet.
     pub(super) fn run_ahead(&mut self, from: usize, heard: &Message) {
         let Some(liar) = &self.nodes[from].liar else { return };
-        let Some((wait, message)) = liar.run_ahead(heard, self.now, &mut self.random) else { return };
+        let Some((wait, message)) = liar.run_ahead(heard, self.now, &mut self.random) else {
+            return;
+        };
         self.count(Lie::Early.name());
         let shard = self.nodes[from].id.shard;
-        for to in
-            self.machines(|node| node.me == node.id && node.id.shard == shard).into_iter().filter(|to| *to != from)
+        for to in self
+            .machines(|node| node.me == node.id && node.id.shard == shard)
+            .into_iter()
+            .filter(|to| *to != from)
         {
             self.send(wait, from, to, &message);
         }
@@ -109,7 +125,12 @@ impl World {
     }
 
     /// A message leaves for one receiver, as it is or altered.
-    pub(super) fn speak(&mut self, from: usize, to: usize, message: &Rc<Message>) -> Result<(), Broken> {
+    pub(super) fn speak(
+        &mut self,
+        from: usize,
+        to: usize,
+        message: &Rc<Message>,
+    ) -> Result<(), Broken> {
         let Some(liar) = &mut self.nodes[from].liar else {
             let id = self.nodes[from].id;
             if self.watch.liars.contains(&id) {

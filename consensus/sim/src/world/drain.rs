@@ -1,10 +1,12 @@
-//! Invariant 28: once faults and load have ended, a replica holds nothing in memory for any payment.
+//! Invariant 28: once faults and load have ended, a replica holds nothing in memory for any
+//! payment.
 
 use super::*;
 
 const NAME: &str = "28 windows drain";
 
-/// Longest time that this may take, microseconds. A queue gives a payment up after 20 s, and a batch waits 16 epochs for its receipts.
+/// Longest time that this may take, microseconds. A queue gives a payment up after 20 s, and a
+/// batch waits 16 epochs for its receipts.
 const DRAIN_US: u64 = 50_000_000;
 
 impl World {
@@ -26,7 +28,8 @@ impl World {
                 hold!(
                     NAME,
                     self.now < idle_at + DRAIN_US,
-                    "{} still has {live:?} batches and payments, {queued} queued payments and {contested} contested slots",
+                    "{} still has {live:?} batches and payments, {queued} queued payments and \
+                     {contested} contested slots",
                     node.id
                 );
                 return Ok(false);

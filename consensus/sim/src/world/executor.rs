@@ -1,4 +1,5 @@
-//! The executors of replicas. Their results are delayed like messages, and reach whichever life of the replica runs by then.
+//! The executors of replicas. Their results are delayed like messages, and reach whichever life of
+//! the replica runs by then.
 
 use super::*;
 use smt_consensus::order::log::OPEN_MAX;
@@ -24,11 +25,19 @@ impl World {
         self.step(node, Input::Ran(results))
     }
 
-    /// A replica has made a step with these writes. If it is the sequencer, its entries are not far ahead of its executor.
-    pub(super) fn keeps_to_its_executor(&self, node: usize, writes: &[Write]) -> Result<(), Broken> {
+    /// A replica has made a step with these writes. If it is the sequencer, its entries are not far
+    /// ahead of its executor.
+    pub(super) fn keeps_to_its_executor(
+        &self,
+        node: usize,
+        writes: &[Write],
+    ) -> Result<(), Broken> {
         let Some(replica) = &self.nodes[node].replica else { return Ok(()) };
         let (me, ran) = (replica.me(), replica.ledger().ran());
-        let rows = writes.iter().filter(|write| write.column == Column::Entry).filter_map(|write| write.value.as_ref());
+        let rows = writes
+            .iter()
+            .filter(|write| write.column == Column::Entry)
+            .filter_map(|write| write.value.as_ref());
         for header in rows.map(|row| Entry::from_bytes(row, usize::MAX).unwrap().signed.header) {
             let is_near = header.sequencer != me.replica || header.position <= ran + OPEN_MAX;
             hold!("15 one log", is_near, "{me} makes entry {} and has run {ran}", header.position);

@@ -1,4 +1,5 @@
-//! On a network with prices: the patrons who buy storage and gas, and the liars who pass on and list operations that nobody pays for.
+//! On a network with prices: the patrons who buy storage and gas, and the liars who pass on and
+//! list operations that nobody pays for.
 
 use super::*;
 use smt_ledger::objects::{funding_memo, gas_memo, registry_of};
@@ -6,13 +7,15 @@ use smt_types::gas::LEAST_GAS;
 use smt_types::log::Item;
 use smt_types::{Bounded, Payer, SignedOperation};
 
-/// Units of storage that a publisher gets: enough for its programs and their objects, and some to move and release.
+/// Units of storage that a publisher gets: enough for its programs and their objects, and some to
+/// move and release.
 const PUBLISHER_UNITS: u32 = 60;
 
 /// Units of storage that a club gets for its pending messages.
 const CLUB_UNITS: u32 = 8;
 
-/// Gas below which the table and the keys that pay for themselves get more, and the amount that buys it. They never run dry.
+/// Gas below which the table and the keys that pay for themselves get more, and the amount that
+/// buys it. They never run dry.
 const AMPLE: (u64, u64) = (5_000_000_000, 8_000);
 
 /// The amounts that buy gas for a trader or a club. Each lasts for some seconds.
@@ -37,7 +40,8 @@ impl World {
         }
         let live = self.newest_ledger(owner.shard).map(|ledger| ledger.live_objects().clone());
         let gas = |holder: &Address| live.as_ref().map_or(0, |live| live.gas(holder).balance);
-        let (mut storage, mut ample, mut scarce) = (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
+        let (mut storage, mut ample, mut scarce) =
+            (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
         for caller in self.callers.iter().filter(|caller| caller.shard == owner.shard) {
             ample.extend((caller.payer == Payer::Caller).then(|| caller.address()));
             if caller.object == registry_of(caller.shard) {
@@ -46,14 +50,25 @@ impl World {
                 ample.insert(caller.object);
             } else {
                 scarce.insert(caller.object);
-                storage.extend(self.clubs.contains(&caller.object).then_some((caller.object, CLUB_UNITS)));
+                storage.extend(
+                    self.clubs.contains(&caller.object).then_some((caller.object, CLUB_UNITS)),
+                );
             }
         }
-        storage.retain(|holder, _| live.as_ref().is_none_or(|live| live.quota(holder).units < CLUB_UNITS / 2));
+        storage.retain(|holder, _| {
+            live.as_ref().is_none_or(|live| live.quota(holder).units < CLUB_UNITS / 2)
+        });
         // It pays too much for storage, so that the registry gives change.
-        let mut wanted: Vec<(String, u64)> =
-            storage.iter().map(|(holder, units)| (funding_memo(holder, Some(*units)), 2 * u64::from(*units))).collect();
-        wanted.extend(ample.iter().filter(|holder| gas(holder) < AMPLE.0).map(|holder| (gas_memo(holder), AMPLE.1)));
+        let mut wanted: Vec<(String, u64)> = storage
+            .iter()
+            .map(|(holder, units)| (funding_memo(holder, Some(*units)), 2 * u64::from(*units)))
+            .collect();
+        wanted.extend(
+            ample
+                .iter()
+                .filter(|holder| gas(holder) < AMPLE.0)
+                .map(|holder| (gas_memo(holder), AMPLE.1)),
+        );
         for holder in scarce.iter().filter(|holder| gas(holder) < LEAST_GAS) {
             if self.calling.chance(400) {
                 wanted.push((gas_memo(holder), self.calling.pick(&REFILLS)));
@@ -70,7 +85,8 @@ impl World {
         ledger.is_some_and(|ledger| ledger.unpaid(&signed.operation.lane_id(), self.now).is_some())
     }
 
-    /// Whether a machine lies about gas now. Beyond what the committee bears, some liars must sign nothing false.
+    /// Whether a machine lies about gas now. Beyond what the committee bears, some liars must sign
+    /// nothing false.
     fn lies_about_gas(&self, node: usize) -> bool {
         let is_bearable = self.faults.liars <= self.shape.network.committees[0].liars();
         self.faults.prices && is_bearable && self.nodes[node].liar.is_some()
@@ -84,23 +100,32 @@ impl World {
         self.count("lie: passes on an unpaid operation");
         let (id, reach) = (self.nodes[from].id, self.calling.pick(&[700, 1_000]));
         let message = Rc::new(Message::Operations(Bounded::truncated(vec![signed.clone()])));
-        for to in self.machines(|node| node.id.shard == id.shard && node.id != id && node.me == node.id) {
+        for to in
+            self.machines(|node| node.id.shard == id.shard && node.id != id && node.me == node.id)
+        {
             if self.calling.chance(reach) {
                 self.send(0, from, to, &message);
             }
         }
     }
 
-    /// Now and then a sequencer that lies adds all unpaid operations to an entry. Its next entries do not fit that one, so it is replaced.
+    /// Now and then a sequencer that lies adds all unpaid operations to an entry. Its next entries
+    /// do not fit that one, so it is replaced.
     pub(super) fn list_unpaid(&mut self, from: usize, message: Message) -> Message {
         let id = self.nodes[from].id;
         let is_own = matches!(&message, Message::Entry(entry, _) if entry.signed.header.sequencer == id.replica);
         if !is_own || self.calm || !self.lies_about_gas(from) || !self.calling.chance(200) {
             return message;
         }
-        let called = self.callers.iter().filter(|caller| caller.shard == id.shard).flat_map(|caller| &caller.called);
-        let unpaid = called.filter(|called| !called.is_answered && self.is_unpaid(from, &called.signed));
-        let items: Vec<Item> = unpaid.map(|called| Item::Operation(called.signed.clone())).collect();
+        let called = self
+            .callers
+            .iter()
+            .filter(|caller| caller.shard == id.shard)
+            .flat_map(|caller| &caller.called);
+        let unpaid =
+            called.filter(|called| !called.is_answered && self.is_unpaid(from, &called.signed));
+        let items: Vec<Item> =
+            unpaid.map(|called| Item::Operation(called.signed.clone())).collect();
         if items.is_empty() {
             return message;
         }

@@ -1,4 +1,5 @@
-//! A stranger who uses all of the first shard's budget, by scheduled calls and by operations from many keys, until the faults end.
+//! A stranger who uses all of the first shard's budget, by scheduled calls and by operations from
+//! many keys, until the faults end.
 
 use super::*;
 use crate::{keys, trader};
@@ -17,13 +18,15 @@ const OBJECTS: usize = 3;
 pub(super) const EVERY_US: u64 = 500_000;
 
 impl World {
-    /// The stranger publishes a program, creates objects and calls them. It repeats what one replica has no outcome for.
+    /// The stranger publishes a program, creates objects and calls them. It repeats what one
+    /// replica has no outcome for.
     pub(super) fn attack(&mut self) -> Result<(), Broken> {
         if self.now >= self.end {
             return Ok(());
         }
         self.at(EVERY_US, Event::Attack);
-        let (shard, key, round) = (self.shape.shards[0], keys::public_key(6, 0), (self.now - START_US) / EVERY_US);
+        let (shard, key, round) =
+            (self.shape.shards[0], keys::public_key(6, 0), (self.now - START_US) / EVERY_US);
         let machines = self.machines(|node| node.id.shard == shard && !node.is_gone);
         let node = machines[round as usize % machines.len()];
         let module = smt_attacks::greedy_until(self.end / 1_000).module();
@@ -36,8 +39,12 @@ impl World {
                 Some((_, answer)) if seq >= first_create => {
                     let object = Address(*answer.unwrap().last_chunk().unwrap());
                     open.push(callers::sign(key, object, 0, (smt_attacks::START, Vec::new())));
-                    let work =
-                        callers::sign(keys::public_key(6, 1 + round), object, 0, (smt_attacks::WORK, Vec::new()));
+                    let work = callers::sign(
+                        keys::public_key(6, 1 + round),
+                        object,
+                        0,
+                        (smt_attacks::WORK, Vec::new()),
+                    );
                     open.push(callers::expiring(work, self.now + 30_000_000));
                 }
                 Some(_) => {}

@@ -1,4 +1,5 @@
-//! Faults that last: distant replicas, wrong clocks, replicas that never come back, and outages longer than every timeout.
+//! Faults that last: distant replicas, wrong clocks, replicas that never come back, and outages
+//! longer than every timeout.
 
 use super::*;
 use crate::keys;
@@ -9,18 +10,23 @@ const DAY_US: i64 = 86_400_000_000;
 /// How far clocks go wrong: from what peers still accept to ten years.
 const WRONG_US: [i64; 5] = [3_000_000, 7_000_000, 60_000_000, DAY_US, 3_650 * DAY_US];
 
-/// Faults go on until enough has been paid for the run to count, but for no more than so many times the planned time.
+/// Faults go on until enough has been paid for the run to count, but for no more than so many times
+/// the planned time.
 const STRETCH_MAX: u64 = 4;
 
-/// Time between two operations of callers that never retry: a slow one that begins with an outage, and a busy one that begins after it.
+/// Time between two operations of callers that never retry: a slow one that begins with an outage,
+/// and a busy one that begins after it.
 const SLOW_US: u64 = 4_000_000;
 const BUSY_US: u64 = 60_000;
 
 /// A delay for each link between `machines`, the same in both directions.
 pub(super) fn links(machines: usize, max: u64, random: &mut Random) -> Vec<Vec<u64>> {
     let mut draw = |_| if max == 0 { 0 } else { random.between(1_000, max) };
-    let half: Vec<Vec<u64>> = (0..machines).map(|from| (0..=from).map(&mut draw).collect()).collect();
-    (0..machines).map(|from| (0..machines).map(|to| half[from.max(to)][from.min(to)]).collect()).collect()
+    let half: Vec<Vec<u64>> =
+        (0..machines).map(|from| (0..=from).map(&mut draw).collect()).collect();
+    (0..machines)
+        .map(|from| (0..machines).map(|to| half[from.max(to)][from.min(to)]).collect())
+        .collect()
 }
 
 impl World {
@@ -34,13 +40,16 @@ impl World {
             self.at(delay, Event::TroubleRelay);
         }
         if self.faults.leap > 0 {
-            let (delay, shard) =
-                (self.lasting.below((self.end - self.now) / 2), self.lasting.pick(&self.honest_shards()));
+            let (delay, shard) = (
+                self.lasting.below((self.end - self.now) / 2),
+                self.lasting.pick(&self.honest_shards()),
+            );
             self.at(delay, Event::Leap { shard });
         }
     }
 
-    /// All clocks of a shard leap ahead together, so nobody notices. Some seconds later they are corrected.
+    /// All clocks of a shard leap ahead together, so nobody notices. Some seconds later they are
+    /// corrected.
     pub(super) fn leap(&mut self, shard: ShardAddress) {
         let length = self.lasting.between(1_000_000, 4_000_000);
         for node in self.machines(|node| node.id.shard == shard) {
@@ -55,11 +64,13 @@ impl World {
     }
 
     pub(super) fn link_delay(&self, from: usize, to: usize) -> u64 {
-        let is_quick = self.faults.quick_liars && [from, to].iter().any(|node| self.nodes[*node].liar.is_some());
+        let is_quick = self.faults.quick_liars
+            && [from, to].iter().any(|node| self.nodes[*node].liar.is_some());
         if is_quick { 0 } else { self.links[from % self.links.len()][to % self.links.len()] }
     }
 
-    /// Mean time until a client acts again. Once the planned faults are over, clients only retry, and during an outage they back off.
+    /// Mean time until a client acts again. Once the planned faults are over, clients only retry,
+    /// and during an outage they back off.
     pub(super) fn client_pause(&self, usual: u64) -> u64 {
         match (self.is_ending, self.calm) {
             (_, true) => 900_000,
@@ -72,14 +83,16 @@ impl World {
         !node.is_gone && !self.watch.liars.contains(&node.id)
     }
 
-    /// One clock of a shard goes wrong: it jumps ahead, or the replica restarts with it. Its operator corrects it later.
+    /// One clock of a shard goes wrong: it jumps ahead, or the replica restarts with it. Its
+    /// operator corrects it later.
     pub(super) fn spoil_clock(&mut self) {
         if self.is_ending {
             return;
         }
         let node = self.lasting.index(self.nodes.len());
         let shard = self.nodes[node].id.shard;
-        if self.is_honest(&self.nodes[node]) && self.machines(|at| at.id.shard == shard && at.wrong_us != 0).is_empty()
+        if self.is_honest(&self.nodes[node])
+            && self.machines(|at| at.id.shard == shard && at.wrong_us != 0).is_empty()
         {
             let wrong_us = self.lasting.pick(&WRONG_US) * self.lasting.pick(&[1, 1, -1]);
             if wrong_us < 0 || self.lasting.chance(500) {
@@ -103,10 +116,12 @@ impl World {
         }
     }
 
-    /// As many honest replicas die as each committee still bears. So all others are needed from now on, whatever has happened to them.
+    /// As many honest replicas die as each committee still bears. So all others are needed from now
+    /// on, whatever has happened to them.
     fn deaths(&mut self) {
         for committee in self.shape.network.committees.clone() {
-            let mut honest = self.machines(|node| node.id.shard == committee.shard() && self.is_honest(node));
+            let mut honest =
+                self.machines(|node| node.id.shard == committee.shard() && self.is_honest(node));
             self.lasting.shuffle(&mut honest);
             for node in honest.into_iter().skip(committee.quorum()) {
                 self.stop(node, 0);
@@ -137,7 +152,10 @@ impl World {
                 let shard = self.lasting.pick(&self.honest_shards());
                 let members = self.machines(|node| node.id.shard == shard);
                 let spared = self.lasting.pick(&members);
-                members.into_iter().filter(|node| *node != spared).for_each(|node| self.stop(node, length));
+                members
+                    .into_iter()
+                    .filter(|node| *node != spared)
+                    .for_each(|node| self.stop(node, length));
                 self.at(1_000, Event::Stray { shard, every: SLOW_US, seq: 0 });
                 self.at(length + 10_000, Event::Stray { shard, every: BUSY_US, seq: 0 });
             }
@@ -149,8 +167,14 @@ impl World {
         self.at(length, Event::End);
     }
 
-    /// A caller that sends each operation once, to every replica that is up. If one expires, all later ones wait in vain.
-    pub(super) fn stray(&mut self, shard: ShardAddress, every: u64, seq: u64) -> Result<(), Broken> {
+    /// A caller that sends each operation once, to every replica that is up. If one expires, all
+    /// later ones wait in vain.
+    pub(super) fn stray(
+        &mut self,
+        shard: ShardAddress,
+        every: u64,
+        seq: u64,
+    ) -> Result<(), Broken> {
         let signed = callers::add(keys::public_key(5, every), built_in(shard), seq, "stray", 1);
         let signed = callers::expiring(signed, self.now + smt_types::operation::CALL_US);
         for node in self.machines(|node| node.id.shard == shard) {

@@ -5,10 +5,14 @@ use super::*;
 impl World {
     pub(super) fn look(&mut self) -> Result<(), Broken> {
         self.keeps_budget()?;
-        let ledgers: Vec<(NodeId, &ShardLedger)> =
-            self.nodes.iter().filter_map(|node| Some((node.id, node.replica.as_ref()?.ledger()))).collect();
+        let ledgers: Vec<(NodeId, &ShardLedger)> = self
+            .nodes
+            .iter()
+            .filter_map(|node| Some((node.id, node.replica.as_ref()?.ledger())))
+            .collect();
         self.watch.live_states(&ledgers)?;
-        // A step's facts are checked when they are durable; a ledger ahead of that is checked later.
+        // A step's facts are checked when they are durable; a ledger ahead of that is checked
+        // later.
         for node in self.nodes.iter().filter(|node| node.waiting.is_empty()) {
             if let Some(replica) = &node.replica {
                 self.watch.ledger(node.id, replica.ledger())?;
@@ -33,19 +37,28 @@ impl World {
                 return Some(format!("shard {shard} stands at epoch {epoch}"));
             }
         }
-        for node in self.nodes.iter().filter(|node| !node.is_gone && !self.watch.liars.contains(&node.id)) {
+        for node in
+            self.nodes.iter().filter(|node| !node.is_gone && !self.watch.liars.contains(&node.id))
+        {
             let Some(replica) = &node.replica else { return Some(format!("{} is down", node.id)) };
             let epoch = self.watch.model.epoch(node.id.shard);
             if replica.decided().0 + 2 < epoch.0 {
-                return Some(format!("{} has executed cut {} of {epoch}", node.id, replica.decided()));
+                return Some(format!(
+                    "{} has executed cut {} of {epoch}",
+                    node.id,
+                    replica.decided()
+                ));
             }
         }
-        let is_due =
-            |(_, to): &(ShardAddress, ShardAddress)| self.watch.rogue != Some(*to) && !self.watch.is_inflated();
+        let is_due = |(_, to): &(ShardAddress, ShardAddress)| {
+            self.watch.rogue != Some(*to) && !self.watch.is_inflated()
+        };
         if let Some((from, to)) = self.watch.model.in_flight().into_iter().find(is_due) {
             return Some(format!("credits from {from} to {to} are in flight"));
         }
-        if let Some(open) = self.open_seats().or_else(|| self.open_calls()).or_else(|| self.open_tasks()) {
+        if let Some(open) =
+            self.open_seats().or_else(|| self.open_calls()).or_else(|| self.open_tasks())
+        {
             return Some(open);
         }
         for client in &self.clients {
@@ -61,12 +74,15 @@ impl World {
                 ));
             }
         }
-        // After a rival has won an earlier slot, the payer may lack the money for a certified payment.
+        // After a rival has won an earlier slot, the payer may lack the money for a certified
+        // payment.
         let lost = self.watch.certified.iter().find(|(slot, id)| {
             let (next, balance) = self.watch.spendable(&slot.payer);
             slot.seq.0 == next && self.watch.payments[id].payment.amount <= balance
         });
-        lost.map(|(slot, id)| format!("{id} at {} of {:?} is certified and in no cut", slot.seq, slot.payer))
+        lost.map(|(slot, id)| {
+            format!("{id} at {} of {:?} is certified and in no cut", slot.seq, slot.payer)
+        })
     }
 
     pub(super) fn where_is(&self, payment: &SignedPayment) -> String {
@@ -75,9 +91,18 @@ impl World {
         let of = |node: &Node| {
             let replica = node.replica.as_ref()?;
             let live = replica.ledger().account(&slot.payer);
-            Some(format!("{}: {:?}, live {live:?}", node.id, replica.stage(&node.store, &slot, &id)))
+            Some(format!(
+                "{}: {:?}, live {live:?}",
+                node.id,
+                replica.stage(&node.store, &slot, &id)
+            ))
         };
-        self.nodes.iter().filter(|node| node.id.shard == shard).filter_map(of).collect::<Vec<_>>().join("; ")
+        self.nodes
+            .iter()
+            .filter(|node| node.id.shard == shard)
+            .filter_map(of)
+            .collect::<Vec<_>>()
+            .join("; ")
     }
 
     pub(super) fn finish(&mut self) -> Result<(), Broken> {
@@ -87,14 +112,18 @@ impl World {
         self.counts.credited = self.watch.model.credited.len() as u64;
         self.counts.relayed = self.watch.model.relayed;
         self.counts.voided = self.watch.model.voids.len() as u64;
-        self.counts.cuts = self.shape.shards.iter().map(|shard| self.watch.model.epoch(*shard).0).sum();
+        self.counts.cuts =
+            self.shape.shards.iter().map(|shard| self.watch.model.epoch(*shard).0).sum();
         (self.counts.operations, self.counts.handed_over) =
             (self.watch.ordered.count() as u64, self.watch.ordered.terms() as u64);
         self.counts.delivered = self.watch.model.objects.delivered;
         self.counts.overflowed = self.watch.model.objects.overflowed;
-        (self.counts.replaced, self.counts.upgraded) = (self.watch.seats.replaced(), self.watch.seats.upgrades);
+        (self.counts.replaced, self.counts.upgraded) =
+            (self.watch.seats.replaced(), self.watch.seats.upgrades);
         self.counts.faults.extend(&self.watch.gas.seen);
-        self.counts.faults.extend(self.faults.resizes.then_some(("budgets changed", self.watch.seats.resized)));
+        self.counts
+            .faults
+            .extend(self.faults.resizes.then_some(("budgets changed", self.watch.seats.resized)));
         self.watch.budgets.cover_stores()?;
         self.counts_agree()?;
         self.traders_agree()?;

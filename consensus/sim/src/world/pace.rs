@@ -1,4 +1,5 @@
-//! Invariants 22 to 24 and 29: shards keep to the wall clock, do not cut too often, recover soon after a fault, and can always report.
+//! Invariants 22 to 24 and 29: shards keep to the wall clock, do not cut too often, recover soon
+//! after a fault, and can always report.
 
 use super::*;
 use smt_consensus::stored;
@@ -11,14 +12,16 @@ const RATE: &str = "23 cuts keep their pace";
 const REPORTS: &str = "29 a report always fits";
 const RECOVERY: &str = "24 recovery is quick";
 
-/// Seconds over which cuts are counted, and how many there may be: two a second where clocks differ, and early ones.
+/// Seconds over which cuts are counted, and how many there may be: two a second where clocks
+/// differ, and early ones.
 const WINDOW_S: usize = 10;
 const CUTS_MAX: u64 = 40;
 
 /// Seconds after the end of faults within which every shard cuts again and answers all operations.
 const RECOVERY_S: u64 = 15;
 
-/// Seconds more for each liar: as a proposer or a sequencer it costs a timeout that the faults have made long.
+/// Seconds more for each liar: as a proposer or a sequencer it costs a timeout that the faults have
+/// made long.
 const LIAR_S: u64 = 10;
 
 /// Seconds more where a replica that is needed fetches hundreds of entries one by one.
@@ -47,14 +50,16 @@ impl Pace {
 impl World {
     /// Called once a second.
     pub(super) fn keeps_pace(&mut self) -> Result<(), Broken> {
-        let calm_s = (self.calm && self.idle_at.is_none()).then(|| (self.now - self.end) / 1_000_000);
+        let calm_s =
+            (self.calm && self.idle_at.is_none()).then(|| (self.now - self.end) / 1_000_000);
         let mut waiting = self.open_calls();
         for (shard, (epochs, moved_at)) in self.honest_shards().iter().zip(&mut self.pace.epochs) {
             let epoch = self.watch.model.epoch(*shard);
             if epochs.back() != Some(&epoch) {
                 *moved_at = self.now;
             }
-            self.counts.standstill_s = self.counts.standstill_s.max((self.now - *moved_at) / 1_000_000);
+            self.counts.standstill_s =
+                self.counts.standstill_s.max((self.now - *moved_at) / 1_000_000);
             if *moved_at <= self.end + 1_000_000 {
                 waiting = Some(format!("shard {shard} stands at epoch {epoch}"));
             }
@@ -83,39 +88,54 @@ impl World {
             _ if self.watch.liars.contains(&id) => return Ok(()),
             Message::Report(report) => {
                 let (listed, room) = (report.bits.len(), self.params().window_batches);
-                hold!(REPORTS, listed <= room, "{id} has to report {listed} batches, and a report has room for {room}");
+                hold!(
+                    REPORTS,
+                    listed <= room,
+                    "{id} has to report {listed} batches, and a report has room for {room}"
+                );
                 return Ok(());
             }
             Message::CutVote(vote) => return self.rests_on_stored_proof(node, vote),
             Message::Batch(batch, _) if batch.header.gateway == id.replica => batch.header.dense,
-            Message::Entry(entry, _) if entry.signed.header.sequencer == id.replica => entry.signed.header.dense,
+            Message::Entry(entry, _) if entry.signed.header.sequencer == id.replica => {
+                entry.signed.header.dense
+            }
             _ => return Ok(()),
         };
-        // An honest clock may be ahead of the others, a liar ahead of that, and a closing cut adds a round.
+        // An honest clock may be ahead of the others, a liar ahead of that, and a closing cut adds
+        // a round.
         let wrong = if self.faults.wrong_clock > 0 { MAX_DRIFT_US } else { 0 };
         // After a leap, the time of a shard advances more slowly than the true time.
-        let leap = self
-            .pace
-            .leap
-            .filter(|(shard, _)| *shard == id.shard)
-            .map_or(0, |(_, ended_at)| self.faults.leap.saturating_sub(self.now.saturating_sub(ended_at) / 8));
+        let leap =
+            self.pace.leap.filter(|(shard, _)| *shard == id.shard).map_or(0, |(_, ended_at)| {
+                self.faults.leap.saturating_sub(self.now.saturating_sub(ended_at) / 8)
+            });
         let ahead = dense.time_us.saturating_sub(self.now + leap);
         let is_near = ahead <= self.faults.skew + wrong + MAX_DRIFT_US + 1_100_000;
         hold!(TIME, is_near, "{id} stamps its {} {ahead} µs ahead", message.kind());
         Ok(())
     }
 
-    /// Invariant 5 for the log of a cut: after a restart of all, some honest replica can still show that it is fixed.
+    /// Invariant 5 for the log of a cut: after a restart of all, some honest replica can still show
+    /// that it is fixed.
     fn rests_on_stored_proof(&self, node: usize, vote: &CutVote) -> Result<(), Broken> {
         let host = &self.nodes[node];
-        let end =
-            self.pace.log_ends.get(&vote.value).filter(|_| vote.phase == Phase::Prepare && self.shape.replicas > 3);
+        let end = self
+            .pace
+            .log_ends
+            .get(&vote.value)
+            .filter(|_| vote.phase == Phase::Prepare && self.shape.replicas > 3);
         let Some(end) = end else { return Ok(()) };
-        let before = stored::decision(&host.store, Epoch(vote.epoch.0 - 1)).map(|cut| cut.value.log);
-        let first = smt_types::LogHead { end: self.shape.log_start(host.id.shard), ..Default::default() };
-        let Some(before) = before.or((vote.epoch == Epoch(1)).then_some(first)) else { return Ok(()) };
+        let before =
+            stored::decision(&host.store, Epoch(vote.epoch.0 - 1)).map(|cut| cut.value.log);
+        let first =
+            smt_types::LogHead { end: self.shape.log_start(host.id.shard), ..Default::default() };
+        let Some(before) = before.or((vote.epoch == Epoch(1)).then_some(first)) else {
+            return Ok(());
+        };
         let has_proof = |at: &Node| {
-            let proof = stored::log_proof(&at.store).map(|proof| (proof.term, proof.point.position));
+            let proof =
+                stored::log_proof(&at.store).map(|proof| (proof.term, proof.point.position));
             !self.watch.liars.contains(&at.id)
                 && at.id.shard == host.id.shard
                 && proof >= Some((before.term, end.position))

@@ -1,4 +1,5 @@
-//! Deleting old epochs under way. Nobody here takes a state from others, so what a replica lacks has to stay with its peers.
+//! Deleting old epochs under way. Nobody here takes a state from others, so what a replica lacks
+//! has to stay with its peers.
 
 use super::*;
 use smt_consensus::prune::Horizon;
@@ -7,13 +8,18 @@ use smt_consensus::prune::Horizon;
 const MARGIN: u64 = 3;
 
 impl World {
-    /// Deletes what nobody needs any more, at a replica that the seed draws, or with small limits at all of them. Now and then some is left.
+    /// Deletes what nobody needs any more, at a replica that the seed draws, or with small limits
+    /// at all of them. Now and then some is left.
     pub(super) fn prune(&mut self) {
         let Some(retained) = self.faults.retained else { return };
         // An improviser's replica can fall behind for good, and no shard needs it.
         let counts = |node: &Node| !node.is_gone && node.improviser.is_none();
-        let replicas: Vec<&Replica<ShardLedger>> =
-            self.nodes.iter().filter(|node| counts(node)).filter_map(|node| node.replica.as_ref()).collect();
+        let replicas: Vec<&Replica<ShardLedger>> = self
+            .nodes
+            .iter()
+            .filter(|node| counts(node))
+            .filter_map(|node| node.replica.as_ref())
+            .collect();
         if replicas.len() < self.machines(counts).len() || self.expects_newcomers() {
             return;
         }
@@ -33,7 +39,8 @@ impl World {
         let slices = self.pruning.pick(&[1, 3, usize::MAX]);
         let Node { id, store, pruner, waiting, .. } = &mut self.nodes[node];
         if !waiting.is_empty() {
-            // A message that waits for the disk may repeat an old record, which the watch would then miss in the store.
+            // A message that waits for the disk may repeat an old record, which the watch would
+            // then miss in the store.
             return;
         }
         let old = |shard: ShardAddress| {
@@ -41,7 +48,8 @@ impl World {
             Epoch(needed.saturating_sub(retained))
         };
         let headers = needed.keys().map(|shard| (*shard, old(*shard))).collect();
-        let horizon = Horizon { epoch: old(id.shard), whole: old(id.shard), headers, ..Horizon::default() };
+        let horizon =
+            Horizon { epoch: old(id.shard), whole: old(id.shard), headers, ..Horizon::default() };
         let mut deleted = 0u64;
         for _ in 0..slices {
             let writes = pruner.next(&*store, &horizon);
@@ -53,7 +61,12 @@ impl World {
         }
         if deleted > 0 {
             self.counts.deleted += deleted;
-            self.note(|w| format!("{} deletes {deleted} rows before epoch {}", w.nodes[node].id, horizon.epoch));
+            self.note(|w| {
+                format!(
+                    "{} deletes {deleted} rows before epoch {}",
+                    w.nodes[node].id, horizon.epoch
+                )
+            });
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Shards that are dead or slow for some seconds while the credits of others have to pass through them.
+//! Shards that are dead or slow for some seconds while the credits of others have to pass through
+//! them.
 
 use super::*;
 
@@ -8,10 +9,13 @@ impl World {
         if self.is_ending {
             return;
         }
-        let (shard, length) = (self.lasting.pick(&self.honest_shards()), self.lasting.between(1_000_000, 10_000_000));
+        let (shard, length) =
+            (self.lasting.pick(&self.honest_shards()), self.lasting.between(1_000_000, 10_000_000));
         if self.lasting.chance(500) {
             self.count("dead relay");
-            self.machines(|node| node.id.shard == shard).into_iter().for_each(|node| self.stop(node, length));
+            self.machines(|node| node.id.shard == shard)
+                .into_iter()
+                .for_each(|node| self.stop(node, length));
         } else {
             self.count("slow relay");
             self.slow_until.insert(shard, self.now + length);
@@ -21,9 +25,12 @@ impl World {
         self.at(wait, Event::TroubleRelay);
     }
 
-    /// The extra delay of a message between two shards. It varies so much that later headers overtake earlier ones.
+    /// The extra delay of a message between two shards. It varies so much that later headers
+    /// overtake earlier ones.
     pub(super) fn relay_delay(&mut self, ends: [ShardAddress; 2]) -> u64 {
-        let is_slow = ends.iter().any(|shard| self.slow_until.get(shard).is_some_and(|until| self.now < *until));
+        let is_slow = ends
+            .iter()
+            .any(|shard| self.slow_until.get(shard).is_some_and(|until| self.now < *until));
         if is_slow && ends[0] != ends[1] { self.lasting.between(300_000, 2_500_000) } else { 0 }
     }
 }

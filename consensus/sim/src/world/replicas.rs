@@ -4,15 +4,26 @@ use super::*;
 
 impl World {
     pub(super) fn local(&self, node: usize) -> u64 {
-        (self.now + self.nodes[node].offset - self.faults.skew).saturating_add_signed(self.nodes[node].wrong_us)
+        (self.now + self.nodes[node].offset - self.faults.skew)
+            .saturating_add_signed(self.nodes[node].wrong_us)
     }
 
     pub(super) fn params(&self) -> Params {
-        let Faults { batch_max, answer_wait: answer_wait_us, cut_slice, answer_bytes, .. } = self.faults;
-        // Where entries are fetched quickly, replicas that are behind also run out of memory for them.
+        let Faults { batch_max, answer_wait: answer_wait_us, cut_slice, answer_bytes, .. } =
+            self.faults;
+        // Where entries are fetched quickly, replicas that are behind also run out of memory for
+        // them.
         let backlog_bytes = if answer_bytes < 1 << 20 { usize::MAX } else { 64 << 10 };
-        let params = Params { batch_max, answer_wait_us, cut_slice, answer_bytes, backlog_bytes, ..Params::default() };
-        let params = Params { cut_credits: self.faults.cut_credits.unwrap_or(params.cut_credits), ..params };
+        let params = Params {
+            batch_max,
+            answer_wait_us,
+            cut_slice,
+            answer_bytes,
+            backlog_bytes,
+            ..Params::default()
+        };
+        let params =
+            Params { cut_credits: self.faults.cut_credits.unwrap_or(params.cut_credits), ..params };
         let Some(small) = self.faults.small else { return params };
         Params {
             window_batches: small.batches * self.shape.replicas,
@@ -25,11 +36,15 @@ impl World {
     }
 
     pub(super) fn restart(&mut self, node: usize, life: u64) -> Result<(), Broken> {
-        if self.nodes[node].life != life || self.nodes[node].replica.is_some() || self.nodes[node].is_gone {
+        if self.nodes[node].life != life
+            || self.nodes[node].replica.is_some()
+            || self.nodes[node].is_gone
+        {
             return Ok(());
         }
         let (now, params) = (self.local(node), self.params());
-        // A crash before the sync may keep a record nonetheless, and the replica goes on from there.
+        // A crash before the sync may keep a record nonetheless, and the replica goes on from
+        // there.
         for fact in std::mem::take(&mut self.nodes[node].overtaken) {
             let (id, store) = (self.nodes[node].id, &self.nodes[node].store);
             if fact.is_in(store) {
@@ -37,10 +52,10 @@ impl World {
             }
         }
         let host = &mut self.nodes[node];
-        let replica = host
-            .machine
-            .start(&self.shape, &host.store, params, now)
-            .map_err(|error| ("7 trie root independent of order", format!("{} does not open: {error}", host.id)))?;
+        let replica =
+            host.machine.start(&self.shape, &host.store, params, now).map_err(|error| {
+                ("7 trie root independent of order", format!("{} does not open: {error}", host.id))
+            })?;
         self.watch.starts(&replica, &host.store);
         host.replica = Some(replica);
         host.tick_at = u64::MAX;
@@ -98,7 +113,8 @@ impl World {
         Ok(())
     }
 
-    /// The one rule of the driver, with group commit: writes now, and everything waits for the same sync.
+    /// The one rule of the driver, with group commit: writes now, and everything waits for the same
+    /// sync.
     pub(super) fn done(&mut self, node: usize, was: NodeId, effects: Effects) {
         self.counts.steps += 1;
         self.digest_effects(node, &effects);
@@ -184,7 +200,9 @@ impl World {
         let id = self.nodes[node].id;
         let follows = self.nodes[node].me.is_follower();
         match effect {
-            Effect::Send(to, ask @ Message::Ask(_)) if follows => self.ask_member(node, to, &Rc::new(ask)),
+            Effect::Send(to, ask @ Message::Ask(_)) if follows => {
+                self.ask_member(node, to, &Rc::new(ask))
+            }
             Effect::Send(..) | Effect::Broadcast(_) | Effect::Publish(_) if follows => {}
             Effect::Send(to, message) => {
                 self.watch.sends(id, to, &message)?;
@@ -196,14 +214,17 @@ impl World {
                 self.speak_to(node, message, |member| member.shard == id.shard && member != id)?;
             }
             Effect::Publish(header) => {
-                let is_near = |member: NodeId| member.shard.parent() == id.shard.parent() && member != id;
+                let is_near =
+                    |member: NodeId| member.shard.parent() == id.shard.parent() && member != id;
                 self.speak_to(node, Message::Header(header), is_near)?;
             }
             Effect::Event(event) => {
                 self.nodes[node].machine.hear(&event);
                 match &event {
                     smt_consensus::Event::Voting => self.votes(node),
-                    smt_consensus::Event::Evidence(evidence, _) if !self.watch.liars.contains(&id) => {
+                    smt_consensus::Event::Evidence(evidence, _)
+                        if !self.watch.liars.contains(&id) =>
+                    {
                         self.counts.evidence.insert(evidence.kind());
                     }
                     _ => {}
@@ -216,8 +237,14 @@ impl World {
         Ok(())
     }
 
-    /// A message goes to each machine that takes itself for a member that `fits`. For a while two may do so for one seat.
-    fn speak_to(&mut self, from: usize, message: Message, fits: impl Fn(NodeId) -> bool) -> Result<(), Broken> {
+    /// A message goes to each machine that takes itself for a member that `fits`. For a while two
+    /// may do so for one seat.
+    fn speak_to(
+        &mut self,
+        from: usize,
+        message: Message,
+        fits: impl Fn(NodeId) -> bool,
+    ) -> Result<(), Broken> {
         self.may_leave(from, &message)?;
         let message = Rc::new(self.list_unpaid(from, message));
         for to in 0..self.nodes.len() {
@@ -229,7 +256,9 @@ impl World {
     }
 
     pub(super) fn arm(&mut self, node: usize) {
-        let Some(deadline) = self.nodes[node].replica.as_ref().and_then(Replica::deadline) else { return };
+        let Some(deadline) = self.nodes[node].replica.as_ref().and_then(Replica::deadline) else {
+            return;
+        };
         // The node's clock runs as fast as ours, only from another start.
         let at = self.now + deadline.saturating_sub(self.local(node));
         if at < self.nodes[node].tick_at {
@@ -244,7 +273,11 @@ impl World {
         }
         self.nodes[node].tick_at = u64::MAX;
         let now = self.local(node);
-        let due = self.nodes[node].replica.as_ref().and_then(Replica::deadline).is_some_and(|at| at <= now);
+        let due = self.nodes[node]
+            .replica
+            .as_ref()
+            .and_then(Replica::deadline)
+            .is_some_and(|at| at <= now);
         if due {
             return self.step(node, Input::Tick);
         }

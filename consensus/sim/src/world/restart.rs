@@ -1,6 +1,8 @@
-//! A restart: all machines stop at a random moment, and a new genesis continues the network from their stores.
+//! A restart: all machines stop at a random moment, and a new genesis continues the network from
+//! their stores.
 //!
-//! Clients keep their signed payments, and programs their counts. So the checks at the end of a run cover both networks.
+//! Clients keep their signed payments, and programs their counts. So the checks at the end of a run
+//! cover both networks.
 
 use super::{Event, Node, World, lasting, pace, seats};
 use crate::faults::Faults;
@@ -13,7 +15,9 @@ use crate::watch::Broken;
 use crate::watch::restart::NAME;
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::registry_of;
-use smt_restart::{Choices, Export, Inputs, LastCut, POSITION_GAP, RECENT_CREDIT_BYTES, RestartError};
+use smt_restart::{
+    Choices, Export, Inputs, LastCut, POSITION_GAP, RECENT_CREDIT_BYTES, RestartError,
+};
 use smt_types::log::position_of;
 use smt_types::message::NodeId;
 use smt_types::{Digest, ReplicaIndex};
@@ -30,7 +34,8 @@ pub(super) struct Plan {
     loses_stores: bool,
     /// Whether every shard splits into three.
     grows: bool,
-    /// A copy of one machine's store from some seconds earlier. Its shard then loses all other stores.
+    /// A copy of one machine's store from some seconds earlier. Its shard then loses all other
+    /// stores.
     backup: Option<(usize, Store)>,
 }
 
@@ -63,7 +68,10 @@ impl World {
 
     pub(super) fn restart_network(&mut self) -> Result<(), Broken> {
         let mut plan = self.restart.take().unwrap();
-        if plan.loses_stores && plan.backup.is_none() && self.now + BACKUP_AGE_US < self.end && plan.random.chance(600)
+        if plan.loses_stores
+            && plan.backup.is_none()
+            && self.now + BACKUP_AGE_US < self.end
+            && plan.random.chance(600)
         {
             let node = plan.random.pick(&self.machines(|node| !node.is_gone));
             let mut store = self.nodes[node].store.clone();
@@ -83,22 +91,39 @@ impl World {
         };
         let shape = self.shape.successor(&cut, old_level + u8::from(plan.grows), replicas);
         let shape = Arc::new(shape.map_err(|error| (NAME, error.to_string()))?);
-        hold!(NAME, shape.network.supply == self.shape.network.supply, "the supply becomes {:?}", shape.network.supply);
+        hold!(
+            NAME,
+            shape.network.supply == self.shape.network.supply,
+            "the supply becomes {:?}",
+            shape.network.supply
+        );
         self.watch.keeps_finals(report)?;
         if report.shards.iter().all(|end| end.doubt.is_none()) {
             self.keeps_answers(&shape)?;
         }
 
-        let is_newest =
-            |(shard, end): (_, &smt_restart::report::ShardEnd)| self.watch.model.epoch(shard).0 == end.epoch;
-        let is_exact = !plan.loses_stores && self.shape.shards.iter().copied().zip(&report.shards).all(is_newest);
+        let is_newest = |(shard, end): (_, &smt_restart::report::ShardEnd)| {
+            self.watch.model.epoch(shard).0 == end.epoch
+        };
+        let is_exact = !plan.loses_stores
+            && self.shape.shards.iter().copied().zip(&report.shards).all(is_newest);
         let expected = if is_exact {
-            hold!(NAME, report.discrepancies.is_empty(), "all stores are there, and yet: {:?}", report.discrepancies);
+            hold!(
+                NAME,
+                report.discrepancies.is_empty(),
+                "all stores are there, and yet: {:?}",
+                report.discrepancies
+            );
             let base = |header: &String| {
-                exports.iter().find(|(_, (_, export))| export.header().digest().to_hex() == *header).unwrap().0
+                exports
+                    .iter()
+                    .find(|(_, (_, export))| export.header().digest().to_hex() == *header)
+                    .unwrap()
+                    .0
             };
             let bases = report.shards.iter().map(|end| &self.nodes[base(&end.header)]);
-            let bases = bases.map(|node| ShardLedger::open(node.id.shard, &node.store).unwrap()).collect();
+            let bases =
+                bases.map(|node| ShardLedger::open(node.id.shard, &node.store).unwrap()).collect();
             Some(self.watch.last_cut(&cut, bases)?)
         } else if self.callers.is_empty() && report.discrepancies.is_empty() {
             Some(self.watch.replayed(report)?)
@@ -146,19 +171,26 @@ impl World {
         for number in kept {
             let node = &mut self.nodes[number];
             // A crash before the sync may keep a record nonetheless.
-            for fact in std::mem::take(&mut node.overtaken).iter().filter(|fact| fact.is_in(&node.store)) {
+            for fact in
+                std::mem::take(&mut node.overtaken).iter().filter(|fact| fact.is_in(&node.store))
+            {
                 self.watch.fact(node.id, fact, &node.store)?;
             }
-            let export = Export::read(&node.store, &self.shape.network, node.me, RECENT_CREDIT_BYTES);
+            let export =
+                Export::read(&node.store, &self.shape.network, node.me, RECENT_CREDIT_BYTES);
             exports.push((
                 number,
-                (node.id.to_string(), export.map_err(|error| (NAME, format!("{}: {error}", node.id)))?),
+                (
+                    node.id.to_string(),
+                    export.map_err(|error| (NAME, format!("{}: {error}", node.id)))?,
+                ),
             ));
         }
         Ok(exports)
     }
 
-    /// Executes the last cut as operators would: they accept the newest header of each shard, and let the first owners bear any loss.
+    /// Executes the last cut as operators would: they accept the newest header of each shard, and
+    /// let the first owners bear any loss.
     fn last_cut(&self, exports: Vec<(String, Export)>) -> Result<LastCut, Broken> {
         let (genesis, network) = (&self.shape.genesis, &*self.shape.network);
         let inputs = Inputs {
@@ -170,19 +202,27 @@ impl World {
             checker: &StandInChecker,
         };
         let headers = self.shape.shards.iter().filter_map(|shard| {
-            let own = exports.iter().map(|(_, export)| export.header()).filter(|header| header.shard == *shard);
+            let own = exports
+                .iter()
+                .map(|(_, export)| export.header())
+                .filter(|header| header.shard == *shard);
             own.max_by_key(|header| header.epoch).map(|header| header.digest())
         });
         let mut choices = Choices { headers: headers.collect(), ..Choices::default() };
-        if let Err(RestartError::Unsettled { mut missing, .. }) = LastCut::execute(inputs, &choices) {
-            let unsettled = LastCut::execute(inputs, &Choices { is_copy: true, ..choices.clone() }).unwrap();
+        if let Err(RestartError::Unsettled { mut missing, .. }) = LastCut::execute(inputs, &choices)
+        {
+            let unsettled =
+                LastCut::execute(inputs, &Choices { is_copy: true, ..choices.clone() }).unwrap();
             let shape = self
                 .shape
                 .successor(&unsettled, self.shape.level, self.shape.replicas)
                 .map_err(|error| (NAME, error.to_string()))?;
             let adjustments = choices.adjustments.insert(BTreeMap::new());
-            for (address, account) in
-                shape.starts.iter().flat_map(|start| &start.accounts).filter(|(address, _)| !address.is_object())
+            for (address, account) in shape
+                .starts
+                .iter()
+                .flat_map(|start| &start.accounts)
+                .filter(|(address, _)| !address.is_object())
             {
                 let share = missing.max(-i128::from(account.balance.0));
                 adjustments.insert(*address, share as i64);
@@ -196,7 +236,8 @@ impl World {
     fn keeps_answers(&self, next: &Shape) -> Result<(), Broken> {
         for (shard, ordinal) in &self.heard {
             let reached =
-                next.genesis.start_of(shard.shards(next.level).next().unwrap()).unwrap().position - POSITION_GAP;
+                next.genesis.start_of(shard.shards(next.level).next().unwrap()).unwrap().position
+                    - POSITION_GAP;
             hold!(
                 NAME,
                 position_of(*ordinal).0 <= reached,
@@ -211,9 +252,12 @@ impl World {
         let is_split = next.level > self.shape.level;
         self.has_lost_entries = !is_exact;
         for caller in &mut self.callers {
-            let is_stranded = is_split && (self.faults.prices || caller.object == registry_of(caller.shard));
+            let is_stranded =
+                is_split && (self.faults.prices || caller.object == registry_of(caller.shard));
             caller.is_retired = is_stranded || (!is_exact && !caller.is_counting());
-            caller.move_to(next.level, |signed| self.watch.ordered.ordinal_of(&signed.operation.id()).is_some());
+            caller.move_to(next.level, |signed| {
+                self.watch.ordered.ordinal_of(&signed.operation.id()).is_some()
+            });
         }
         if !is_exact {
             self.traders.clear();
@@ -231,7 +275,8 @@ impl World {
         let shape = self.shape.clone();
         (self.faults.level, self.faults.replicas) = (shape.level, shape.replicas);
         let seats = shape.shards.iter().flat_map(|shard| {
-            (0..shape.replicas).map(|index| NodeId { shard: *shard, replica: ReplicaIndex(index as u8) })
+            (0..shape.replicas)
+                .map(|index| NodeId { shard: *shard, replica: ReplicaIndex(index as u8) })
         });
         self.nodes = seats
             .zip(0..)

@@ -1,4 +1,5 @@
-//! Lost stores, new keys, new rules and new budgets: what operators do, and how followers hear of their shard.
+//! Lost stores, new keys, new rules and new budgets: what operators do, and how followers hear of
+//! their shard.
 
 use super::*;
 use crate::machine::{PACE_US, answer_follower, ask_for_news};
@@ -56,7 +57,8 @@ impl World {
 
     /// Whether any seat has been replaced in this run, or will be.
     pub(super) fn changes_seats(&self) -> bool {
-        self.operators.left > 0 || self.operators.approved.values().flatten().any(|change| change.seat().is_some())
+        self.operators.left > 0
+            || self.operators.approved.values().flatten().any(|change| change.seat().is_some())
     }
 
     /// Whether a newcomer may yet start, which needs every epoch.
@@ -74,14 +76,17 @@ impl World {
         let wait = random.pick(&[100_000, 1_000_000, 4_000_000]);
         let replica = ReplicaIndex(random.index(self.shape.replicas) as u8);
         let seat = NodeId { shard: random.pick(&shards), replica };
-        let reason = match random.pick(&[Reason::Wiped, Reason::Wiped, Reason::Rotated, Reason::Moved]) {
-            reason if self.watch.liars.is_empty() => reason,
-            // Liars use up what the committee bears.
-            _ if self.watch.liars.contains(&seat) => Reason::Wiped,
-            _ => Reason::Rotated,
-        };
-        // Beyond what the committee bears, the shard goes on only if liars become honest again. One without a store cannot.
-        let is_needed = reason == Reason::Wiped && self.faults.liars > self.shape.network.committees[0].liars();
+        let reason =
+            match random.pick(&[Reason::Wiped, Reason::Wiped, Reason::Rotated, Reason::Moved]) {
+                reason if self.watch.liars.is_empty() => reason,
+                // Liars use up what the committee bears.
+                _ if self.watch.liars.contains(&seat) => Reason::Wiped,
+                _ => Reason::Rotated,
+            };
+        // Beyond what the committee bears, the shard goes on only if liars become honest again. One
+        // without a store cannot.
+        let is_needed =
+            reason == Reason::Wiped && self.faults.liars > self.shape.network.committees[0].liars();
         if !awaited.contains_key(&seat.shard) && !is_needed {
             self.begin_change(seat, reason);
         }
@@ -120,15 +125,21 @@ impl World {
         }
     }
 
-    /// The operators of each shard approve two rival budgets with one number. The second change may be approved before the first.
+    /// The operators of each shard approve two rival budgets with one number. The second change may
+    /// be approved before the first.
     pub(super) fn resize(&mut self, number: u32) {
         let genesis = self.shape.genesis.limits;
-        // The last budgets are no lower than those of genesis, for which the bounds on recovery are made.
+        // The last budgets are no lower than those of genesis, for which the bounds on recovery are
+        // made.
         for halves in if number == 1 { [1, 6] } else { [2, 4] } {
             for shard in self.honest_shards() {
                 let [fuel_per_second, bytes_per_second] =
-                    [genesis.fuel_per_second, genesis.bytes_per_second].map(|rate| rate * halves / 2);
-                self.approve_in(shard, Reconfiguration::Budgets(Budgets { number, fuel_per_second, bytes_per_second }));
+                    [genesis.fuel_per_second, genesis.bytes_per_second]
+                        .map(|rate| rate * halves / 2);
+                self.approve_in(
+                    shard,
+                    Reconfiguration::Budgets(Budgets { number, fuel_per_second, bytes_per_second }),
+                );
             }
         }
     }
@@ -159,7 +170,8 @@ impl World {
         }
     }
 
-    /// After a start or a step: a machine that has no seat asks for news, or starts again with its next keys.
+    /// After a start or a step: a machine that has no seat asks for news, or starts again with its
+    /// next keys.
     pub(super) fn take_role(&mut self, node: usize) {
         let host = &mut self.nodes[node];
         let Some(replica) = &host.replica else { return };
@@ -172,7 +184,8 @@ impl World {
 
     pub(super) fn follow(&mut self, node: usize) {
         let host = &mut self.nodes[node];
-        let Some(replica) = host.replica.as_ref().filter(|replica| replica.me().is_follower()) else {
+        let Some(replica) = host.replica.as_ref().filter(|replica| replica.me().is_follower())
+        else {
             host.is_following = false;
             return;
         };
@@ -188,7 +201,9 @@ impl World {
 
     /// A follower asks the replica of a seat, or another one of its shard if that is not up.
     pub(super) fn ask_member(&mut self, from: usize, to: NodeId, ask: &Rc<Message>) {
-        let up = self.machines(|node| node.id.shard == to.shard && node.replica.is_some() && !node.me.is_follower());
+        let up = self.machines(|node| {
+            node.id.shard == to.shard && node.replica.is_some() && !node.me.is_follower()
+        });
         let other = up.get(usize::from(to.replica.0) % up.len().max(1));
         if let Some(to) = up.iter().find(|node| self.nodes[**node].id == to).or(other) {
             self.send(0, from, *to, ask);
@@ -196,7 +211,12 @@ impl World {
     }
 
     /// Answers a follower from the store, once all that is in it is durable.
-    pub(super) fn answer(&mut self, node: usize, follower: usize, message: &Message) -> Result<(), Broken> {
+    pub(super) fn answer(
+        &mut self,
+        node: usize,
+        follower: usize,
+        message: &Message,
+    ) -> Result<(), Broken> {
         let now = self.local(node);
         let (host, Message::Ask(ask)) = (&mut self.nodes[node], message) else { return Ok(()) };
         let answers = answer_follower(&host.store, host.id.shard, now, ask);
@@ -217,12 +237,15 @@ impl World {
         self.nodes.iter().rposition(|node| node.id == seat).unwrap()
     }
 
-    /// What is approved and has not happened: each seat's newest machine votes, and each earlier one follows.
+    /// What is approved and has not happened: each seat's newest machine votes, and each earlier
+    /// one follows.
     pub(super) fn open_seats(&self) -> Option<String> {
         if let Some((shard, keys)) = self.operators.awaited.first_key_value() {
             return Some(format!("keys {keys} do not vote in shard {shard}"));
         }
-        for (number, node) in self.nodes.iter().enumerate().filter(|(_, node)| !self.watch.liars.contains(&node.id)) {
+        for (number, node) in
+            self.nodes.iter().enumerate().filter(|(_, node)| !self.watch.liars.contains(&node.id))
+        {
             let Some(replica) = &node.replica else { continue };
             if self.newest_at(node.id) != number && !replica.me().is_follower() {
                 return Some(format!("the removed machine of {} holds on to its seat", node.id));

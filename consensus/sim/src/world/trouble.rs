@@ -19,7 +19,8 @@ impl World {
         };
         for node in victims {
             if self.random.chance(self.faults.aimed) && self.nodes[node].replica.is_some() {
-                self.nodes[node].doom = Some(if self.random.chance(500) { Doom::Before } else { Doom::After });
+                self.nodes[node].doom =
+                    Some(if self.random.chance(500) { Doom::Before } else { Doom::After });
             } else {
                 let down = self.random.below(self.faults.down);
                 self.stop(node, down);
@@ -64,7 +65,8 @@ impl World {
             *self.blocked.entry(*pair).or_default() += 1;
         }
         self.note(|_| format!("partition of {} pairs", pairs.len()));
-        let (length, wait) = (self.random.between(100_000, 4_000_000), self.random.wait(self.faults.partition));
+        let (length, wait) =
+            (self.random.between(100_000, 4_000_000), self.random.wait(self.faults.partition));
         self.at(length, Event::Heal { pairs });
         self.at(wait, Event::Partition);
     }
@@ -93,7 +95,8 @@ impl World {
                 self.at(1_000, Event::Restart { node, life });
             }
         }
-        self.calm_epochs = self.shape.shards.iter().map(|shard| self.watch.model.epoch(*shard)).collect();
+        self.calm_epochs =
+            self.shape.shards.iter().map(|shard| self.watch.model.epoch(*shard)).collect();
         self.note(|_| "faults end".into());
     }
 }

@@ -6,7 +6,10 @@ impl World {
     /// A message leaves after `wait`.
     pub(super) fn send(&mut self, wait: u64, from: usize, to: usize, message: &Rc<Message>) {
         let [sender, receiver] = [from, to].map(|node| self.nodes[node].id);
-        if self.faults.is_routed && !self.shape.connects(sender, receiver) && self.watch.rogue != Some(sender.shard) {
+        if self.faults.is_routed
+            && !self.shape.connects(sender, receiver)
+            && self.watch.rogue != Some(sender.shard)
+        {
             return;
         }
         self.counts.messages += 1;
@@ -37,7 +40,8 @@ impl World {
         };
         for _ in 0..copies {
             let delay = wait + self.delay(from, to);
-            let event = Event::Deliver { to, from, sender: self.nodes[from].me, message: message.clone() };
+            let event =
+                Event::Deliver { to, from, sender: self.nodes[from].me, message: message.clone() };
             self.at(delay, event);
         }
     }
@@ -91,16 +95,26 @@ impl World {
         let is_liar = self.watch.liars.contains(&from) || self.watch.rogue == Some(from.shard);
         match self.nodes[to].machine.gate.message(from, heard) {
             Ok(verified) => {
-                self.note(|w| format!("{} <- {from}: {}", w.nodes[to].me, text.unwrap_or_default()));
+                self.note(|w| {
+                    format!("{} <- {from}: {}", w.nodes[to].me, text.unwrap_or_default())
+                });
                 self.step(to, Input::Message(from, verified))
             }
             Err(Refused::Unknown(_)) => {
-                self.note(|w| format!("{} does not know the committee of {kind} from {from}", w.nodes[to].me));
+                self.note(|w| {
+                    format!("{} does not know the committee of {kind} from {from}", w.nodes[to].me)
+                });
                 self.send(0, to, machine, &Rc::new(self.nodes[to].machine.ask_for_hand_overs()));
                 Ok(())
             }
             Err(Refused::Closed(_)) => {
-                self.note(|w| format!("{} drops {} from {from}: closed", w.nodes[to].me, text.unwrap_or_default()));
+                self.note(|w| {
+                    format!(
+                        "{} drops {} from {from}: closed",
+                        w.nodes[to].me,
+                        text.unwrap_or_default()
+                    )
+                });
                 Ok(())
             }
             // A replayed message may be an honest one that was meant for somebody else.
@@ -144,7 +158,8 @@ impl World {
             let to = self.index_of(gateway);
             if let Some(improviser) = &mut self.nodes[to].improviser {
                 improviser.learn(&payment);
-                // Its replica would get the payment certified at once, which leaves nothing to improvise with.
+                // Its replica would get the payment certified at once, which leaves nothing to
+                // improvise with.
                 if self.clients[client].is_wild || self.random.chance(500) {
                     continue;
                 }
@@ -152,7 +167,11 @@ impl World {
             let delay = self.random.between(100, 5_000);
             self.at(delay, Event::Submit { to, payment: Box::new(payment) });
         }
-        let wait = self.random.wait(if is_patron { 700_000 } else { self.client_pause(self.faults.burst_every) });
+        let wait = self.random.wait(if is_patron {
+            700_000
+        } else {
+            self.client_pause(self.faults.burst_every)
+        });
         self.at(wait, Event::Burst { client });
     }
 }

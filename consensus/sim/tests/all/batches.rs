@@ -14,7 +14,8 @@ fn is_of(mail: &Mail, number: u64) -> bool {
     }
 }
 
-/// The gateway's vote comes with the batch: the first message that a voter hears is enough to certify and apply a payment.
+/// The gateway's vote comes with the batch: the first message that a voter hears is enough to
+/// certify and apply a payment.
 #[test]
 fn a_voter_certifies_at_once() {
     let (mut lab, a, b) = Lab::triad();
@@ -24,8 +25,12 @@ fn a_voter_certifies_at_once() {
     lab.deliver(|mail| mail.to == 1);
     assert_eq!(lab.stages(1, Stage::Certified), [payment.payment.id()]);
     assert_eq!(lab.balance(1, &a.address), 395);
-    let answers: Vec<&str> =
-        lab.mail.iter().filter(|mail| (mail.from, mail.to) == (1, 0)).map(|mail| mail.message.kind()).collect();
+    let answers: Vec<&str> = lab
+        .mail
+        .iter()
+        .filter(|mail| (mail.from, mail.to) == (1, 0))
+        .map(|mail| mail.message.kind())
+        .collect();
     assert_eq!(answers, ["vote", "applied"]);
 }
 
@@ -42,18 +47,21 @@ fn certificates_go_to_those_who_lack_them() {
     lab.pass(2_000);
     lab.deliver(|mail| is_of(mail, 1));
     let is_certificate = |mail: &&Mail| matches!(mail.message, Message::Certificate(_));
-    let ways: Vec<(usize, usize)> = lab.mail.iter().filter(is_certificate).map(|mail| (mail.from, mail.to)).collect();
+    let ways: Vec<(usize, usize)> =
+        lab.mail.iter().filter(is_certificate).map(|mail| (mail.from, mail.to)).collect();
     assert_eq!(ways, [(0, 2)]);
     lab.deliver(|_| true);
     assert!(lab.stages(2, Stage::Certified).contains(&second.payment.id()));
 }
 
-/// Reminders wait longer where a quorum takes long to answer: on top of what a shard cannot keep up with they would be all it does.
+/// Reminders wait longer where a quorum takes long to answer: on top of what a shard cannot keep up
+/// with they would be all it does.
 #[test]
 fn slow_voters_are_reminded_late() {
     let (mut lab, a, b) = Lab::triad();
     let sent = |lab: &Lab, number: u64| {
-        let is_batch = |mail: &&Mail| is_of(mail, number) && mail.to == 1 && mail.message.kind() == "batch";
+        let is_batch =
+            |mail: &&Mail| is_of(mail, number) && mail.to == 1 && mail.message.kind() == "batch";
         lab.mail.iter().filter(is_batch).count()
     };
     for seq in 0..16 {
@@ -74,7 +82,12 @@ fn slow_voters_are_reminded_late() {
 struct Asked(std::sync::Mutex<Vec<smt_types::Signature>>);
 
 impl smt_types::Checker for Asked {
-    fn check(&self, _: &smt_types::PublicKey, _: &smt_types::Digest, signature: &smt_types::Signature) -> bool {
+    fn check(
+        &self,
+        _: &smt_types::PublicKey,
+        _: &smt_types::Digest,
+        signature: &smt_types::Signature,
+    ) -> bool {
         self.0.lock().unwrap().push(*signature);
         true
     }
@@ -92,7 +105,12 @@ impl smt_types::Checker for Asked {
 #[test]
 fn checking_ahead_covers_what_the_gate_checks_and_no_batch_of_an_unknown_committee() {
     let (lab, asked) = (Lab::new(0), std::sync::Arc::new(Asked::default()));
-    let gate = smt_consensus::verify::Gate::new(lab.places[0].id, lab.shape.network.clone(), asked.clone()).unwrap();
+    let gate = smt_consensus::verify::Gate::new(
+        lab.places[0].id,
+        lab.shape.network.clone(),
+        asked.clone(),
+    )
+    .unwrap();
     let message = |gateway: usize, is_known: bool| {
         let payment = pay(&lab.owner(0, gateway), 0, lab.owner(0, 3).address, 1);
         let mut batch = smt_sim::forge::batch(&lab, gateway, 0, vec![payment]);

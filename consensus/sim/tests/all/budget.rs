@@ -23,7 +23,13 @@ fn lab() -> Lab {
 
 fn create_many(lab: &mut Lab, module: &[u8], count: usize) -> Vec<Address> {
     let first = create(lab, module);
-    let next = |_| Address(*run(lab, registry_of(ShardAddress::ROOT), trader::create(module)).last_chunk().unwrap());
+    let next = |_| {
+        Address(
+            *run(lab, registry_of(ShardAddress::ROOT), trader::create(module))
+                .last_chunk()
+                .unwrap(),
+        )
+    };
     (1..count).map(next).chain([first]).collect()
 }
 
@@ -32,11 +38,16 @@ fn salted(source: &Source, salt: u32) -> Vec<u8> {
     Source { name: format!("Attack{salt}"), ..source.clone() }.module()
 }
 
-/// Creates `count` objects of each kind: they use up fuel, bytes, and deliveries. Then starts their schedules.
+/// Creates `count` objects of each kind: they use up fuel, bytes, and deliveries. Then starts their
+/// schedules.
 fn attackers(lab: &mut Lab, count: usize, salt: u32) -> Vec<Address> {
-    let kinds = [smt_attacks::plain_loop(), smt_attacks::overwrites(), smt_attacks::stray_messages(1_024)];
-    let objects: Vec<_> = kinds.iter().flat_map(|source| create_many(lab, &salted(source, salt), count)).collect();
-    objects.iter().for_each(|object| lab.operate(1, 0, &sign(keys::public_key(6, 0), *object, 0, (START, Vec::new()))));
+    let kinds =
+        [smt_attacks::plain_loop(), smt_attacks::overwrites(), smt_attacks::stray_messages(1_024)];
+    let objects: Vec<_> =
+        kinds.iter().flat_map(|source| create_many(lab, &salted(source, salt), count)).collect();
+    objects.iter().for_each(|object| {
+        lab.operate(1, 0, &sign(keys::public_key(6, 0), *object, 0, (START, Vec::new())))
+    });
     objects
 }
 
@@ -81,23 +92,33 @@ fn serve_beside_strangers(salt: u32) {
             lab.submit(1, &pay(&payer, 0, shop, 100));
         }
     }
-    // Until the sequencer has seen what each object's calls cost, one of them can overdraw the buckets. The honest call waits for
-    // that one, which takes up to 400 ms of them, and never for two.
-    let [first, later] = [&times_us[..24], &times_us[24..]].map(|times_us| *times_us.iter().max().unwrap());
+    // Until the sequencer has seen what each object's calls cost, one of them can overdraw the
+    // buckets. The honest call waits for that one, which takes up to 400 ms of them, and never for
+    // two.
+    let [first, later] =
+        [&times_us[..24], &times_us[24..]].map(|times_us| *times_us.iter().max().unwrap());
     assert!(first <= 420_000 && later <= 30_000, "salt {salt}: {times_us:?}");
     let ledger = lab.replica(1).ledger();
-    assert_eq!(trader::counts(ledger.live_objects(), &shop).unwrap().held, 50, "paid three seconds ago");
+    assert_eq!(
+        trader::counts(ledger.live_objects(), &shop).unwrap().held,
+        50,
+        "paid three seconds ago"
+    );
     assert_eq!((lab.replica(1).log_head().term, lab.replica(1).log_head().patience), (Epoch(0), 0));
     let (total, seconds) = (ledger.budget().total, (lab.now - start) / 1_000_000);
     let used = [
         (total.fuel - before.total.fuel) / LIMITS.fuel_per_second,
         (total.bytes - before.total.bytes) / LIMITS.bytes_per_second,
     ];
-    assert!((seconds - 1..=seconds + 1).contains(used.iter().max().unwrap()), "{used:?} seconds' worth in {seconds} s");
+    assert!(
+        (seconds - 1..=seconds + 1).contains(used.iter().max().unwrap()),
+        "{used:?} seconds' worth in {seconds} s"
+    );
     assert!(ledger.ran() < 100 * seconds, "{} entries", ledger.ran());
 }
 
-/// The replicas forget what objects cost when they restart. A round of the strangers' calls takes 12 s.
+/// The replicas forget what objects cost when they restart. A round of the strangers' calls takes
+/// 12 s.
 #[test]
 fn a_first_call_does_not_wait_for_a_round_of_busy_objects_after_a_restart() {
     (0..3).for_each(call_first_after_restart);
@@ -114,7 +135,9 @@ fn call_first_after_restart(salt: u32) {
     lab.live(2_000_000, |_| true);
     (0..3).for_each(|node| lab.restart(node));
     lab.live(1_000_000, |_| true);
-    for (object, caller) in flooded.iter().flat_map(|object| (1..=4).map(move |caller| (*object, caller))) {
+    for (object, caller) in
+        flooded.iter().flat_map(|object| (1..=4).map(move |caller| (*object, caller)))
+    {
         lab.operate(1, 0, &sign(keys::public_key(6, caller), object, 0, (WORK, Vec::new())));
     }
     lab.live(500_000, |_| true);
@@ -122,7 +145,8 @@ fn call_first_after_restart(salt: u32) {
     assert!(took <= 2_000_000, "salt {salt}: {took} µs");
 }
 
-/// Each stranger's object has only had cheap calls, so it ranks before a new object. They come as fast as the budget serves them.
+/// Each stranger's object has only had cheap calls, so it ranks before a new object. They come as
+/// fast as the budget serves them.
 #[test]
 fn a_stream_of_objects_that_turn_expensive_starves_nobody() {
     const UNKNOWN_METHOD: u32 = 99;
@@ -147,7 +171,10 @@ fn a_stream_of_objects_that_turn_expensive_starves_nobody() {
             lab.live(80_000, |_| true);
             lab.done.iter().any(|(_, token, answer)| *token == HONEST && answer.is_ok())
         });
-        assert!(overtaking.is_some_and(|count| count <= 30), "{overtaking:?} after {cheap_calls} cheap calls");
+        assert!(
+            overtaking.is_some_and(|count| count <= 30),
+            "{overtaking:?} after {cheap_calls} cheap calls"
+        );
     }
 }
 
@@ -158,12 +185,21 @@ fn a_full_shard_follows_new_budgets_and_ignores_stale_approvals() {
     for _ in 0..8 {
         run(&mut trial.lab, object, (club::START, Vec::new()));
     }
-    let budgets = |number, millions: u64| Budgets { number, fuel_per_second: millions * 1_000_000, ..LIMITS.budgets() };
+    let budgets = |number, millions: u64| Budgets {
+        number,
+        fuel_per_second: millions * 1_000_000,
+        ..LIMITS.budgets()
+    };
     let [lower, higher] = [budgets(1, 40), budgets(2, 200)];
     let stale = [lower, budgets(2, 10), budgets(4, 10), budgets(3, 0)];
-    // Each step has the operators who approve, their approvals, and the budgets that hold afterwards.
-    let steps: [(usize, &[Budgets], Budgets); 4] =
-        [(1, &[lower], LIMITS.budgets()), (3, &[lower], lower), (2, &[lower, higher], higher), (3, &stale, higher)];
+    // Each step has the operators who approve, their approvals, and the budgets that hold
+    // afterwards.
+    let steps: [(usize, &[Budgets], Budgets); 4] = [
+        (1, &[lower], LIMITS.budgets()),
+        (3, &[lower], lower),
+        (2, &[lower, higher], higher),
+        (3, &stale, higher),
+    ];
     for (operators, approved, want) in steps {
         let approved: Vec<_> = approved.iter().copied().map(Reconfiguration::Budgets).collect();
         (0..operators).for_each(|node| trial.lab.approve(node, &approved));
@@ -198,7 +234,8 @@ fn empty_buckets_do_not_excuse_a_dead_sequencer() {
 fn a_flood_for_many_objects_leaves_room_in_the_pool_for_another() {
     let mut lab = lab();
     let objects = create_many(&mut lab, &smt_attacks::plain_loop().module(), 6);
-    for (object, seq) in objects.iter().flat_map(|object| (0..1_000).map(move |seq| (*object, seq))) {
+    for (object, seq) in objects.iter().flat_map(|object| (0..1_000).map(move |seq| (*object, seq)))
+    {
         lab.operate(1, 0, &sign(keys::public_key(6, 0), object, seq, (WORK, Vec::new())));
     }
     assert!(matches!(lab.done.last().unwrap().2, Err(Unordered::Overloaded { .. })));

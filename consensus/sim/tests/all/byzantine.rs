@@ -1,5 +1,6 @@
-//! Committees of nine and 27: as many silent members as they are made for change nothing, more stop the shard. Of nine, five that vote
-//! twice fork it and are named. And what single liars send: it costs nobody else a certificate, a cut or finality.
+//! Committees of nine and 27: as many silent members as they are made for change nothing, more stop
+//! the shard. Of nine, five that vote twice fork it and are named. And what single liars send: it
+//! costs nobody else a certificate, a cut or finality.
 
 use crate::two_words::misbehaving;
 use smt_consensus::{Ledger as _, stored};
@@ -13,7 +14,8 @@ use smt_types::report::Report;
 use smt_types::vote::Certificate;
 use smt_types::{Bitmap, Bounded, Epoch, ReplicaIndex, Seq, SignedPayment, Signer};
 
-/// With `away` replicas silent a shard goes on; with two more it stands still and forgets nothing, and it goes on when two are back.
+/// With `away` replicas silent a shard goes on; with two more it stands still and forgets nothing,
+/// and it goes on when two are back.
 fn stalls_without_quorum(size: u8, away: usize) {
     let mut lab = Lab::with(0, size);
     let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
@@ -64,14 +66,15 @@ fn certificate_of(batch: &Batch, voters: impl Iterator<Item = usize>, accept: bo
     forge::certificate(&voters.map(|node| forge::vote(node, batch, |_| accept)).collect::<Vec<_>>())
 }
 
-/// Five of nine vote for two payments at one slot, and each half of the others for one: two certificates. All five are named, nobody
-/// else is, and everybody else's payments go on.
+/// Five of nine vote for two payments at one slot, and each half of the others for one: two
+/// certificates. All five are named, nobody else is, and everybody else's payments go on.
 #[test]
 fn five_equivocators_of_nine_fork_a_slot_and_are_named() {
     let mut lab = Lab::with(0, 9);
     let (payer, other) = (lab.owner(0, 0), lab.owner(0, 1));
-    let [one, two] =
-        [(4, 5), (5, 6)].map(|(gateway, amount)| batch_of(&lab, gateway, vec![pay(&payer, 0, other.address, amount)]));
+    let [one, two] = [(4, 5), (5, 6)].map(|(gateway, amount)| {
+        batch_of(&lab, gateway, vec![pay(&payer, 0, other.address, amount)])
+    });
     for node in 4..9 {
         lab.stop(node);
     }
@@ -87,8 +90,14 @@ fn five_equivocators_of_nine_fork_a_slot_and_are_named() {
         }
         let own = ReplicaIndex(node as u8);
         for which in order {
-            let parts = certificates[which].votes.iter().filter(|part| part.replica != own).cloned().collect();
-            let message = Certificate { votes: Bounded::truncated(parts), ..certificates[which].clone() };
+            let parts = certificates[which]
+                .votes
+                .iter()
+                .filter(|part| part.replica != own)
+                .cloned()
+                .collect();
+            let message =
+                Certificate { votes: Bounded::truncated(parts), ..certificates[which].clone() };
             lab.hand(4, node, Message::Certificate(Box::new(message)));
         }
     }
@@ -96,8 +105,8 @@ fn five_equivocators_of_nine_fork_a_slot_and_are_named() {
     assert_eq!(misbehaving(&lab), liars.map(|liar| liar as u8).collect());
 }
 
-/// Two of nine send one replica votes that refuse a payment, and everybody else votes that accept it. The certificate counts there all
-/// the same, also after a restart, and can be handed on.
+/// Two of nine send one replica votes that refuse a payment, and everybody else votes that accept
+/// it. The certificate counts there all the same, also after a restart, and can be handed on.
 #[test]
 fn two_that_vote_twice_withhold_no_certificate() {
     let mut lab = Lab::with(0, 9);
@@ -145,8 +154,9 @@ fn report_of(lab: &Lab, node: usize) -> Report {
     sent.unwrap()
 }
 
-/// A gateway makes two batches with payments of one slot. Reports list it if its payer has an account in the shard, so that nobody can fill
-/// them, and the state, with payers that are not there.
+/// A gateway makes two batches with payments of one slot. Reports list it if its payer has an
+/// account in the shard, so that nobody can fill them, and the state, with payers that are not
+/// there.
 #[test]
 fn reports_list_slots_of_accounts_alone() {
     for (payer_at, known, listed) in [(0, true, 1), (0, false, 0), (3, true, 0)] {
@@ -155,7 +165,9 @@ fn reports_list_slots_of_accounts_alone() {
         let mut unknown = (0..).map(|n| Owner { key: public_key(9, n), ..owner });
         let payer = match known {
             true => owner,
-            false => unknown.find(|o| owner.shard.contains(&pay(o, 0, payee.address, 1).payment.slot().payer)).unwrap(),
+            false => unknown
+                .find(|o| owner.shard.contains(&pay(o, 0, payee.address, 1).payment.slot().payer))
+                .unwrap(),
         };
         let rivals = [5, 6].map(|amount| pay(&payer, 0, payee.address, amount));
         for (number, rival) in (0..).zip(rivals) {
@@ -163,12 +175,16 @@ fn reports_list_slots_of_accounts_alone() {
             lab.hand(0, 1, Message::Batch(Box::new(batch), None));
         }
         lab.pass(1_100_000);
-        assert_eq!(report_of(&lab, 1).contested.len(), listed, "payer of replica {payer_at}, known {known}");
+        assert_eq!(
+            report_of(&lab, 1).contested.len(),
+            listed,
+            "payer of replica {payer_at}, known {known}"
+        );
     }
 }
 
-/// Seven of nine reports list a slot, and one of them names a payment that cannot join: the proposer takes the eight true ones rather
-/// than wait for another view.
+/// Seven of nine reports list a slot, and one of them names a payment that cannot join: the
+/// proposer takes the eight true ones rather than wait for another view.
 #[test]
 fn a_false_report_that_lists_a_slot_delays_no_cut() {
     let mut lab = Lab::with(0, 9);
@@ -192,7 +208,11 @@ fn a_false_report_that_lists_a_slot_delays_no_cut() {
         header: header.digest(),
         bits: Bitmap::from_fn(1, |_| true),
     };
-    let mut report = Report { replica: ReplicaIndex(8), bits: Bounded::truncated(vec![named]), ..report_of(&lab, 0) };
+    let mut report = Report {
+        replica: ReplicaIndex(8),
+        bits: Bounded::truncated(vec![named]),
+        ..report_of(&lab, 0)
+    };
     assert_eq!(report.contested.len(), 1);
     report.signature = StandIn::new(8).sign(&report.digest());
     lab.hand(8, 1, Message::Report(Box::new(report)));
@@ -200,15 +220,16 @@ fn a_false_report_that_lists_a_slot_delays_no_cut() {
     assert_eq!(lab.replica(2).decided(), Epoch(1), "in the first view");
 }
 
-/// A report names a hundred batches that do not exist, and whose digests are the smallest there are. The proposer lacks one that does
-/// exist, and gets it in time all the same.
+/// A report names a hundred batches that do not exist, and whose digests are the smallest there
+/// are. The proposer lacks one that does exist, and gets it in time all the same.
 #[test]
 fn made_up_batches_delay_no_cut() {
     let mut lab = Lab::with(0, 9);
     let (payer, payee) = (lab.owner(0, 0), lab.owner(0, 2));
     lab.stop(8);
     lab.submit(2, &pay(&payer, 0, payee.address, 5));
-    let proposer_hears = |message: &Message| matches!(message, Message::Report(_) | Message::CutVote(_));
+    let proposer_hears =
+        |message: &Message| matches!(message, Message::Report(_) | Message::CutVote(_));
     lab.live(50_000, |mail| mail.to != 1);
     lab.mail.clear();
     lab.pass(950_000);
@@ -219,15 +240,17 @@ fn made_up_batches_delay_no_cut() {
     // The certificate comes to the proposer only if it asks, and not from the gateway.
     let asked = std::cell::Cell::new(false);
     lab.live(400_000, |mail| {
-        let answers = mail.from != 2 && matches!(mail.message, Message::Batch(..) | Message::Certificate(_));
+        let answers =
+            mail.from != 2 && matches!(mail.message, Message::Batch(..) | Message::Certificate(_));
         asked.set(asked.get() || (mail.from == 1 && matches!(mail.message, Message::Ask(_))));
         mail.to != 1 || proposer_hears(&mail.message) || (answers && asked.get())
     });
     assert_eq!(lab.replica(2).decided(), Epoch(1), "in the first view");
 }
 
-/// Somebody hands on a proposal without its reports to a replica that still lacks the batches, and so cannot tell what the reports say of a
-/// contested slot: the whole one stays, and is prepared in its view.
+/// Somebody hands on a proposal without its reports to a replica that still lacks the batches, and
+/// so cannot tell what the reports say of a contested slot: the whole one stays, and is prepared in
+/// its view.
 #[test]
 fn a_stripped_proposal_replaces_nothing() {
     let mut lab = Lab::new(0);
@@ -255,8 +278,8 @@ fn a_stripped_proposal_replaces_nothing() {
     assert_eq!(lab.replica(2).decided(), Epoch(1), "in the first view");
 }
 
-/// One payer signs two payments at each of as many slots as are remembered: a slot of somebody else, which the next cut can free, is
-/// listed all the same.
+/// One payer signs two payments at each of as many slots as are remembered: a slot of somebody
+/// else, which the next cut can free, is listed all the same.
 #[test]
 fn one_payer_keeps_nobody_out_of_reports() {
     let mut lab = Lab::new(0);
@@ -278,7 +301,12 @@ fn one_payer_keeps_nobody_out_of_reports() {
 fn a_batch_with_two_payments_at_one_slot_is_ignored() {
     let (mut lab, payer, payee) = Lab::triad();
     for (number, amounts) in [(0, [5, 6]), (1, [5, 5])] {
-        let batch = forge::batch(&lab, 0, number, amounts.map(|amount| pay(&payer, 0, payee.address, amount)).to_vec());
+        let batch = forge::batch(
+            &lab,
+            0,
+            number,
+            amounts.map(|amount| pay(&payer, 0, payee.address, amount)).to_vec(),
+        );
         lab.hand(0, 1, Message::Batch(Box::new(batch), None));
         assert!(lab.mail.is_empty() && lab.replica(1).live() == (0, 0));
     }

@@ -1,6 +1,8 @@
-//! Crafted schedules around a closing cut. Each passes as it is (`seats.rs`), and fails with a planted bug (`planted.rs`).
+//! Crafted schedules around a closing cut. Each passes as it is (`seats.rs`), and fails with a
+//! planted bug (`planted.rs`).
 //!
-//! In shards of three, seat 2 is replaced. Cut 1 announces that and replica 1 proposes it; cut 2 closes and replica 0 proposes it.
+//! In shards of three, seat 2 is replaced. Cut 1 announces that and replica 1 proposes it; cut 2
+//! closes and replica 0 proposes it.
 
 use smt_consensus::stored;
 use smt_sim::closing::{Scene, Trial};
@@ -13,7 +15,8 @@ use smt_types::message::Message;
 use smt_types::report::Report;
 use smt_types::{Bounded, Epoch, ReplicaIndex, Signer};
 
-/// A shard of `replicas` whose operators have approved a newcomer for seat 2, 100 ms before the first reports. Returns the newcomer.
+/// A shard of `replicas` whose operators have approved a newcomer for seat 2, 100 ms before the
+/// first reports. Returns the newcomer.
 pub(crate) fn approved(replicas: usize) -> (Trial, usize) {
     let mut trial = Trial::new(&shape(0, replicas));
     let (new, change) = trial.lab.newcomer(2);
@@ -35,7 +38,8 @@ pub(crate) fn is_for(epoch: u64, mail: &Mail) -> bool {
     named == Epoch(epoch)
 }
 
-/// A payment is submitted when the reports for the announcing cut are signed, and is final before that cut is proposed.
+/// A payment is submitted when the reports for the announcing cut are signed, and is final before
+/// that cut is proposed.
 pub(crate) fn payment_after_the_reports() -> Check {
     let (mut trial, _) = approved(3);
     trial.lab.live(150_000, |mail| !is_for(1, mail));
@@ -45,11 +49,12 @@ pub(crate) fn payment_after_the_reports() -> Check {
     trial.settle(1)
 }
 
-/// Replicas 0 and 2 have voted for a payment, and replica 0 gets the certificate after its closing report. The payer signs a rival, which the
-/// next committee certifies without replica 0.
+/// Replicas 0 and 2 have voted for a payment, and replica 0 gets the certificate after its closing
+/// report. The payer signs a rival, which the next committee certifies without replica 0.
 pub(crate) fn certificate_after_the_closing_reports() -> Check {
     let (mut trial, new) = approved(3);
-    let [first, rival] = [300, 301].map(|amount| pay(&trial.lab.owner(0, 0), 0, trial.lab.owner(0, 1).address, amount));
+    let [first, rival] = [300, 301]
+        .map(|amount| pay(&trial.lab.owner(0, 0), 0, trial.lab.owner(0, 1).address, amount));
     trial.pay(0, &first);
     trial.lab.pass(2_000);
     trial.lab.part_votes();
@@ -58,8 +63,9 @@ pub(crate) fn certificate_after_the_closing_reports() -> Check {
     trial.lab.live(150_000, |mail| is_for(1, mail));
     trial.lab.deliver(|mail| matches!(mail.message, Message::Vote(..)));
     trial.lab.lose(|mail| !is_cut(mail));
-    let is_old =
-        |mail: &Mail| matches!(mail.message, Message::Batch(..) | Message::Certificate(_) | Message::Applied(_));
+    let is_old = |mail: &Mail| {
+        matches!(mail.message, Message::Batch(..) | Message::Certificate(_) | Message::Applied(_))
+    };
     trial.lab.live(550_000, |mail| !is_old(mail) || (mail.from != 0 && mail.to != 0));
     trial.lab.lose(is_old);
     trial.watch().signed(&rival);
@@ -68,7 +74,8 @@ pub(crate) fn certificate_after_the_closing_reports() -> Check {
     trial.settle(1)
 }
 
-/// A payment is final by replicas 1 and 2, and replica 0 has not heard of it. The old key reports for the closing cut that it has applied nothing.
+/// A payment is final by replicas 1 and 2, and replica 0 has not heard of it. The old key reports
+/// for the closing cut that it has applied nothing.
 pub(crate) fn forgetful_report() -> Check {
     let (mut trial, _) = approved(3);
     trial.lab.pass(105_000);
@@ -87,11 +94,13 @@ pub(crate) fn forgetful_report() -> Check {
     trial.settle(1)
 }
 
-/// A certified payment waits for the one before it, and has a rival. After the closing cut its payer spends the money on a third one.
+/// A certified payment waits for the one before it, and has a rival. After the closing cut its
+/// payer spends the money on a third one.
 pub(crate) fn certified_payment_without_funds() -> Check {
     let (mut trial, new) = approved(3);
     trial.lab.stop(2);
-    let (payer, payee, thief) = (trial.lab.owner(0, 0), trial.lab.owner(0, 1).address, trial.lab.places[2].id);
+    let (payer, payee, thief) =
+        (trial.lab.owner(0, 0), trial.lab.owner(0, 1).address, trial.lab.places[2].id);
     let [before, certified, rival, all] =
         [(0, 5), (1, 5), (1, 6), (0, 400)].map(|(seq, sum)| pay(&payer, seq, payee, sum));
     trial.watch().liars.insert(thief);
@@ -113,7 +122,8 @@ pub(crate) fn certified_payment_without_funds() -> Check {
     trial.settle(1)
 }
 
-/// Right after the closing cut an operation does not reach the sequencer, so the next cut comes early.
+/// Right after the closing cut an operation does not reach the sequencer, so the next cut comes
+/// early.
 pub(crate) fn early_cut_after_the_closing_one() -> Check {
     let (mut trial, _) = approved(3);
     trial.lab.live(150_000, |_| true);

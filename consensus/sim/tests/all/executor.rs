@@ -11,7 +11,11 @@ use smt_types::{Epoch, ShardAddress};
 
 /// A client adds 1 to the count, and the others have the time to vote.
 fn call(lab: &mut Lab, node: usize, seq: u64) {
-    lab.operate(node, seq, &add(keys::public_key(4, 0), built_in(ShardAddress::ROOT), seq, COUNT, 1));
+    lab.operate(
+        node,
+        seq,
+        &add(keys::public_key(4, 0), built_in(ShardAddress::ROOT), seq, COUNT, 1),
+    );
     lab.live(10_000, |_| true);
 }
 
@@ -35,7 +39,10 @@ fn payments_become_final_while_a_cut_waits_for_programs_and_nobody_suspects_the_
             assert_eq!(lab.stages(seq as usize % 3, Stage::Final).len() as u64, seq + 1);
             lab.live(200_000, |_| true);
         }
-        assert_eq!((lab.replica(0).decided(), lab.replica(0).backlog(), lab.done.len()), (Epoch(0), OPEN_MAX, 0));
+        assert_eq!(
+            (lab.replica(0).decided(), lab.replica(0).backlog(), lab.done.len()),
+            (Epoch(0), OPEN_MAX, 0)
+        );
         set_slow(&mut lab, false);
         lab.live(2_000_000, |_| true);
         assert_eq!((lab.done.len(), lab.stages(0, Stage::Snapshotted).len()), (20, 30));
@@ -79,9 +86,13 @@ fn a_slow_member_holds_few_entries_beyond_the_next_cut_and_catches_up() {
     lab.live(100_000, |_| true);
     lab.places[2].is_slow = true;
     (0..300).for_each(|seq| call(&mut lab, 1, seq));
-    let first_cut = stored::decision(&lab.places[0].store, Epoch(1)).unwrap().value.log.end.position;
+    let first_cut =
+        stored::decision(&lab.places[0].store, Epoch(1)).unwrap().value.log.end.position;
     let holds = |position| stored::entry(&lab.places[2].store, position, Epoch(0)).is_some();
-    assert_eq!((ran(&lab, 0), (1..=300).filter(|position| holds(*position)).count() as u64), (300, first_cut));
+    assert_eq!(
+        (ran(&lab, 0), (1..=300).filter(|position| holds(*position)).count() as u64),
+        (300, first_cut)
+    );
     set_slow(&mut lab, false);
     lab.live(3_000_000, |_| true);
     assert_eq!((ran(&lab, 2), lab.replica(2).decided()), (ran(&lab, 0), lab.replica(0).decided()));

@@ -21,7 +21,10 @@ fn a_payment_waits_until_amount_and_fee_are_covered_and_fees_are_spent_after_the
     lab.submit(1, &help);
     lab.live(100_000, |_| true);
     assert_eq!(lab.stages(0, Stage::Final), [help.payment.id(), whole.payment.id()]);
-    assert_eq!((lab.balance(0, &payer.address), lab.balance(0, &collector.address)), (0, PRICED_START));
+    assert_eq!(
+        (lab.balance(0, &payer.address), lab.balance(0, &collector.address)),
+        (0, PRICED_START)
+    );
 
     lab.live(3_000_000, |_| true);
     assert!(lab.stages(0, Stage::Final).contains(&beyond.payment.id()));

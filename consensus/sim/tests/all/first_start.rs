@@ -1,4 +1,5 @@
-//! Absent state is not a first start: a store signs for a key only if it ran with that key before the key got its seat.
+//! Absent state is not a first start: a store signs for a key only if it ran with that key before
+//! the key got its seat.
 
 use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_consensus::replica::Voting;
@@ -11,13 +12,15 @@ use smt_types::clock::MAX_DRIFT_US;
 fn start_empty(lab: &mut Lab, node: usize) {
     lab.stop(node);
     lab.format(node);
-    let row = stored::put_held_since(&keys::replica_keys(lab.places[node].machine.keys).ed25519, lab.now);
+    let row =
+        stored::put_held_since(&keys::replica_keys(lab.places[node].machine.keys).ed25519, lab.now);
     lab.places[node].store.write(&[row]);
     lab.places[node].store.sync();
     lab.start(node);
 }
 
-/// After a payment, all replicas stop and two return without their stores. Returns whether a rival of that payment becomes final too.
+/// After a payment, all replicas stop and two return without their stores. Returns whether a rival
+/// of that payment becomes final too.
 fn is_spent_twice() -> bool {
     let (mut lab, payer, payee) = Lab::triad();
     let [first, rival] = [300, 301].map(|amount| pay(&payer, 0, payee.address, amount));

@@ -1,4 +1,5 @@
-//! Work that is paid for, in the lab: who is charged, and which sequencer is replaced. The invariants hold at every step.
+//! Work that is paid for, in the lab: who is charged, and which sequencer is replaced. The
+//! invariants hold at every step.
 
 use smt_consensus::{Done, Unordered, stored};
 use smt_ledger::objects::{LiveObjects, funding_memo, gas_memo, registry_of};
@@ -16,8 +17,8 @@ use smt_types::log::{Item, LogVote};
 use smt_types::message::Message;
 use smt_types::operation::CALL_US;
 use smt_types::{
-    Address, Bounded, Epoch, Limits, LogPoint, Operation, Payer, PublicKey, Seq, ShardAddress, Signature,
-    SignedOperation,
+    Address, Bounded, Epoch, Limits, LogPoint, Operation, Payer, PublicKey, Seq, ShardAddress,
+    Signature, SignedOperation,
 };
 use std::collections::BTreeMap;
 
@@ -49,8 +50,12 @@ impl Net {
         let mut net = Net { trial, club: Address::default(), purchases: 0, lanes: 0 };
         let gas = (OWNER..=rich).map(|number| (gas_memo(&key(number).address()), 10_000));
         net.buy(gas.chain([(funding_memo(&key(OWNER).address(), None), 20)]));
-        trader::publish(&club::MODULE).into_iter().for_each(|call| drop(net.manage(OWNER, call).unwrap()));
-        net.club = Address(*net.manage(OWNER, trader::create(&club::MODULE)).unwrap().last_chunk().unwrap());
+        trader::publish(&club::MODULE)
+            .into_iter()
+            .for_each(|call| drop(net.manage(OWNER, call).unwrap()));
+        net.club = Address(
+            *net.manage(OWNER, trader::create(&club::MODULE)).unwrap().last_chunk().unwrap(),
+        );
         net.buy([(gas_memo(&net.club), amount)]);
         net
     }
@@ -82,7 +87,12 @@ impl Net {
     fn sign(&mut self, caller: u64, object: Address, payer: Payer, call: Call) -> SignedOperation {
         self.lanes += 1;
         let (lane, expires_us) = (self.lanes, self.trial.lab.now + CALL_US);
-        keys::sign_operation(Operation { lane, expires_us, payer, ..sign(key(caller), object, 0, call).operation })
+        keys::sign_operation(Operation {
+            lane,
+            expires_us,
+            payer,
+            ..sign(key(caller), object, 0, call).operation
+        })
     }
 
     fn call(&mut self, caller: u64, payer: Payer, method: u32) -> SignedOperation {
@@ -113,7 +123,8 @@ impl Net {
         self.ask(&signed).ok()?.outcome.ok()
     }
 
-    /// Whether no cut has found enough suspicion to replace the first sequencer, or to raise the patience with it.
+    /// Whether no cut has found enough suspicion to replace the first sequencer, or to raise the
+    /// patience with it.
     fn is_trusted(&self) -> bool {
         let head = self.trial.lab.replica(1).log_head();
         (head.term, head.patience) == (Epoch(0), 0)
@@ -135,13 +146,16 @@ fn crowded_club() -> Net {
     net
 }
 
-/// Each caller of `load` keeps an expensive call open, and after two seconds `victim` makes one call. Returns how long that takes, in
-/// microseconds, and whether the sequencer is still trusted then.
+/// Each caller of `load` keeps an expensive call open, and after two seconds `victim` makes one
+/// call. Returns how long that takes, in microseconds, and whether the sequencer is still trusted
+/// then.
 fn call_under_load(victim: (u64, Payer), load: &[(u64, Payer)], is_left_out: bool) -> (u64, bool) {
     let mut net = crowded_club();
     let (awaited, start) = (net.call(victim.0, victim.1, club::REST), net.lab().now + 2_000_000);
     let is_dropped = |mail: &Mail| {
-        is_left_out && mail.to == 0 && matches!(&mail.message, Message::Operations(all) if all.contains(&awaited))
+        is_left_out
+            && mail.to == 0
+            && matches!(&mail.message, Message::Operations(all) if all.contains(&awaited))
     };
     let mut answered: Vec<u64> = (0..load.len() as u64).collect();
     net.lab().done.clear();
@@ -156,22 +170,35 @@ fn call_under_load(victim: (u64, Payer), load: &[(u64, Payer)], is_left_out: boo
         }
         net.lab().live(5_000, |mail| !is_dropped(mail));
         net.lab().lose(is_dropped);
-        answered = net.lab().done.drain(..).map(|(_, token, answer)| answer.map(|_| token).unwrap()).collect();
+        answered = net
+            .lab()
+            .done
+            .drain(..)
+            .map(|(_, token, answer)| answer.map(|_| token).unwrap())
+            .collect();
         assert!(net.lab().now < start + 30_000_000, "{victim:?} gets no answer beside {load:?}");
     }
     net.audit();
     let taken = net.live().budget().taken(&LIMITS.budgets()).fuel;
-    assert!(load.is_empty() || is_left_out || taken > LIMITS.fuel_per_second / 3, "the shard is not busy");
+    assert!(
+        load.is_empty() || is_left_out || taken > LIMITS.fuel_per_second / 3,
+        "the shard is not busy"
+    );
     (net.lab().now - start, net.is_trusted())
 }
 
 fn is_replaced_only_if_it_leaves_out(victim: (u64, Payer), own_share: [u64; 3]) {
     let others = [2, 3, 4, 6, 7].map(|caller| (caller, Payer::Caller));
     let own = own_share.map(|caller| (caller, victim.1));
-    // In the last case the sequencer's excuses outlast the time for which a pool keeps other operations.
+    // In the last case the sequencer's excuses outlast the time for which a pool keeps other
+    // operations.
     for load in [&[][..], &others, &own, &[&own[..1], &others].concat()] {
-        let [honest, lying] = [false, true].map(|is_left_out| call_under_load(victim, load, is_left_out));
-        println!("{victim:?} beside {load:?}: {honest:?} with an honest sequencer, {lying:?} with one that lies");
+        let [honest, lying] =
+            [false, true].map(|is_left_out| call_under_load(victim, load, is_left_out));
+        println!(
+            "{victim:?} beside {load:?}: {honest:?} with an honest sequencer, {lying:?} with one \
+             that lies"
+        );
         assert!(honest.0 <= 1_500_000 && honest.1 && !lying.1);
     }
 }
@@ -191,7 +218,8 @@ fn a_sequencer_that_leaves_out_a_guest_is_replaced_also_under_load() {
     is_replaced_only_if_it_leaves_out((5, Payer::Object), [6, 7, 8]);
 }
 
-/// Replica 3 admits everything, and keeps it from the sequencer. The guests' calls are paid for when they come, but not all of them can run.
+/// Replica 3 admits everything, and keeps it from the sequencer. The guests' calls are paid for
+/// when they come, but not all of them can run.
 #[test]
 fn a_gateway_that_passes_on_unpaid_operations_deposes_no_sequencer_and_spends_only_the_rate() {
     let mut net = Net::new(4, 2_000, 0);
@@ -199,7 +227,10 @@ fn a_gateway_that_passes_on_unpaid_operations_deposes_no_sequencer_and_spends_on
     let (before, start) = (net.live().gas(&net.club).balance, net.lab().now);
     for round in 0..40 {
         let payers = [Payer::Object, Payer::Caller].into_iter().cycle();
-        let flood = (100..120).zip(payers).map(|(caller, payer)| net.call(caller, payer, club::BURN)).collect();
+        let flood = (100..120)
+            .zip(payers)
+            .map(|(caller, payer)| net.call(caller, payer, club::BURN))
+            .collect();
         let message = Message::Operations(Bounded::truncated(flood));
         [1, 2].into_iter().for_each(|to| net.lab().hand(3, to, message.clone()));
         net.wait(300_000);
@@ -208,9 +239,13 @@ fn a_gateway_that_passes_on_unpaid_operations_deposes_no_sequencer_and_spends_on
         }
         assert!(net.is_trusted(), "round {round}");
     }
-    let (lost, seconds) = (before - net.live().gas(&net.club).balance, (net.lab().now - start) / 1_000_000);
+    let (lost, seconds) =
+        (before - net.live().gas(&net.club).balance, (net.lab().now - start) / 1_000_000);
     let rate = Rates::default().guests;
-    assert!((rate * seconds..rate * (seconds + 1 + BURST_SECONDS) + CALL_GAS).contains(&lost), "{lost} in {seconds} s");
+    assert!(
+        (rate * seconds..rate * (seconds + 1 + BURST_SECONDS) + CALL_GAS).contains(&lost),
+        "{lost} in {seconds} s"
+    );
     net.audit();
 }
 
@@ -226,8 +261,11 @@ fn a_caller_whose_membership_flips_deposes_no_sequencer() {
         let mut open: BTreeMap<u64, SignedOperation> = (0..21).map(flip).collect();
         net.lab().done.clear();
         for round in 0..60 {
-            // The client sends the same bytes again, a few at a time, each round to another replica.
-            open.iter().take(1 + round % 4).for_each(|(seq, signed)| net.lab().operate(round % replicas, *seq, signed));
+            // The client sends the same bytes again, a few at a time, each round to another
+            // replica.
+            open.iter()
+                .take(1 + round % 4)
+                .for_each(|(seq, signed)| net.lab().operate(round % replicas, *seq, signed));
             net.wait(150_000);
             for (_, seq, _) in net.lab().done.drain(..).filter(|(.., answer)| answer.is_ok()) {
                 open.remove(&seq);
@@ -252,12 +290,14 @@ fn a_sequencer_that_lists_unpaid_operations_spends_only_the_rate() {
         let header = &mut entry.signed.header;
         (header.before, header.position) = (header.digest(), header.position + 1);
         (header.lamport.0, header.dense.time_us) = (header.lamport.0 + 1, net.lab().now);
-        let (point, phase) = (LogPoint { position: header.position, entry: header.before }, Phase::Commit);
+        let (point, phase) =
+            (LogPoint { position: header.position, entry: header.before }, Phase::Commit);
         let (committee, term, signature) = (header.committee, header.term, Signature([0; 64]));
         let vote = LogVote { committee, term, point, phase, replica: seat.replica, signature };
         entry.items = Bounded::default();
         let empty = Message::Entry(Box::new(entry), Some(Box::new(vote)));
-        let message = Liar::new(0, Vec::new()).list(empty, calls.clone().map(Item::Operation).to_vec());
+        let message =
+            Liar::new(0, Vec::new()).list(empty, calls.clone().map(Item::Operation).to_vec());
         [1, 2].into_iter().for_each(|to| net.lab().hand(0, to, message.clone()));
         let Message::Entry(signed, _) = message else { unreachable!() };
         entry = *signed;
@@ -265,12 +305,16 @@ fn a_sequencer_that_lists_unpaid_operations_spends_only_the_rate() {
         net.wait(80_000);
     }
     assert_eq!(net.live().ran(), position + 30);
-    // Thirty calls would cost 240 million gas. The last of those that run fails, because it finds too little allowance.
-    let (lost, most) =
-        (before - net.live().gas(&net.club).balance, Rates::default().guests * (BURST_SECONDS + 3) + CALL_GAS);
+    // Thirty calls would cost 240 million gas. The last of those that run fails, because it finds
+    // too little allowance.
+    let (lost, most) = (
+        before - net.live().gas(&net.club).balance,
+        Rates::default().guests * (BURST_SECONDS + 3) + CALL_GAS,
+    );
     assert!(lost.abs_diff(most) < 2 * club::BURNT, "{lost}");
-    let have_run =
-        |payer: usize| listed.iter().filter(|lanes| net.live().lane(&lanes[payer]).unwrap().next.0 > 0).count();
+    let have_run = |payer: usize| {
+        listed.iter().filter(|lanes| net.live().lane(&lanes[payer]).unwrap().next.0 > 0).count()
+    };
     assert_eq!((have_run(0), have_run(1) as u64), (0, lost / club::BURNT));
     net.audit();
 }
@@ -282,9 +326,14 @@ fn an_endless_schedule_stops_with_its_gas_holds_up_no_message_and_resumes_after_
     net.wait(5_000_000);
     let position = net.live().ran();
     net.wait(3_000_000);
-    assert!(net.live().waits_for_gas(&net.club) && net.live().ran() == position, "the shard is idle");
+    assert!(
+        net.live().waits_for_gas(&net.club) && net.live().ran() == position,
+        "the shard is idle"
+    );
     let refused = net.call(OWNER, Payer::Object, club::REST);
-    assert!(matches!(net.ask(&refused), Err(Unordered::Unpaid(unpaid)) if unpaid.shortage == Shortage::ObjectEmpty));
+    assert!(
+        matches!(net.ask(&refused), Err(Unordered::Unpaid(unpaid)) if unpaid.shortage == Shortage::ObjectEmpty)
+    );
 
     let payment = pay(&net.trial.lab.owner(0, 1), 0, net.club, 5);
     net.trial.pay(1, &payment);
@@ -308,12 +357,16 @@ fn keys_cannot_pass_their_gas_back_and_forth_for_free() {
         let all = net.live().gas(&key(from).address()).balance;
         net.manage(from, trader::give_gas(&key(to).address(), all));
     }
-    assert!([1, 2].iter().map(|number| net.live().gas(&key(*number).address()).balance).sum::<u64>() < 2 * LEAST_GAS);
+    assert!(
+        [1, 2].iter().map(|number| net.live().gas(&key(*number).address()).balance).sum::<u64>()
+            < 2 * LEAST_GAS
+    );
 }
 
 #[test]
 fn random_runs_with_prices_reach_every_kind_of_event_also_among_liars() {
-    // If a change of the simulator makes these seeds miss something, `scripts/sim --seed N` shows what another one reaches.
+    // If a change of the simulator makes these seeds miss something, `scripts/sim --seed N` shows
+    // what another one reaches.
     for (seed, small, lies) in [(5, false, 0), (13, true, 2)] {
         let options = Options { small, ..Options::default() };
         let Outcome { verdict, counts, .. } = simulate(seed, options);

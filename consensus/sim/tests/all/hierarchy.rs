@@ -4,14 +4,28 @@ use smt_sim::hierarchy::print::troubles;
 use smt_sim::hierarchy::{HEALED, Options, ROUNDS, Round, TROUBLE, run, scale};
 use std::collections::BTreeMap;
 
-/// The rounds of a trouble, of which those in `wanted` must have a cut and the right root at every replica.
-fn all_right(name: &str, level: u8, seed: u64, wanted: impl IntoIterator<Item = u64>) -> BTreeMap<u64, Round> {
-    let options = troubles(level).into_iter().find(|(known, _)| *known == name).expect("there is such a trouble").1;
+/// The rounds of a trouble, of which those in `wanted` must have a cut and the right root at every
+/// replica.
+fn all_right(
+    name: &str,
+    level: u8,
+    seed: u64,
+    wanted: impl IntoIterator<Item = u64>,
+) -> BTreeMap<u64, Round> {
+    let options = troubles(level)
+        .into_iter()
+        .find(|(known, _)| *known == name)
+        .expect("there is such a trouble")
+        .1;
     let rounds = run(options, seed);
     // Liars who agree on one triangle may be heard before the others, and count until then.
-    let may_agree = name == "two liars in every triad" || (name == "one liar in every triad" && level > 2);
+    let may_agree =
+        name == "two liars in every triad" || (name == "one liar in every triad" && level > 2);
     let is_deceived = rounds.values().any(|round| round.is_deceived);
-    assert!(may_agree || !is_deceived, "{name}, level {level}, seed {seed}: a false root with nothing open");
+    assert!(
+        may_agree || !is_deceived,
+        "{name}, level {level}, seed {seed}: a false root with nothing open"
+    );
     for round in wanted {
         let found = rounds[&round];
         // Few may miss a round of which too much was lost. Nobody has a false root.
@@ -25,10 +39,17 @@ fn all_right(name: &str, level: u8, seed: u64, wanted: impl IntoIterator<Item = 
 fn every_replica_has_the_root_of_the_headers() {
     for (seed, level) in (0..2).flat_map(|seed| (0..=3).map(move |level| (seed, level))) {
         let rounds = all_right("nothing wrong", level, seed, 2..=ROUNDS);
-        assert!(rounds.range(2..).all(|(_, round)| round.open == 0 && round.ms.0 < 1_500), "{rounds:#?}");
+        assert!(
+            rounds.range(2..).all(|(_, round)| round.open == 0 && round.ms.0 < 1_500),
+            "{rounds:#?}"
+        );
         let wild = run(Options { level, is_wild: true, ..Options::default() }, seed);
-        // An epoch may be longer than others wait for the next header. Then some have the root first with that shard held for open.
-        assert!(wild.range(2..).all(|(_, round)| round.cuts == 100 && round.same >= 90), "seed {seed}, {wild:#?}");
+        // An epoch may be longer than others wait for the next header. Then some have the root
+        // first with that shard held for open.
+        assert!(
+            wild.range(2..).all(|(_, round)| round.cuts == 100 && round.same >= 90),
+            "seed {seed}, {wild:#?}"
+        );
     }
 }
 
@@ -43,10 +64,14 @@ fn one_replica_of_every_shard_may_be_dead() {
 fn a_dead_shard_and_a_dead_triad_stand_with_what_they_showed_last() {
     for (level, seed) in [(2, 1), (2, 2), (3, 3)] {
         for name in ["one shard dead", "one triad dead"] {
-            // Their last header reached some of the others only: rounds in which it counts may differ.
+            // Their last header reached some of the others only: rounds in which it counts may
+            // differ.
             let rounds = all_right(name, level, seed, 2..TROUBLE - 1);
             for (round, found) in rounds.range(TROUBLE + 4..) {
-                assert!(found.cuts == 100 && found.same == 100 && found.open > 0, "{name}, {round}: {rounds:#?}");
+                assert!(
+                    found.cuts == 100 && found.same == 100 && found.open > 0,
+                    "{name}, {round}: {rounds:#?}"
+                );
                 assert!(found.ms.0 < 1_500, "{name}: nobody waits for the dead: {rounds:#?}");
             }
         }
@@ -64,8 +89,16 @@ fn one_liar_in_every_triad_deceives_nobody() {
 #[test]
 fn halves_go_on_alone_and_become_one() {
     for seed in 0..3 {
-        let rounds = all_right("half cut off, rounds 5 to 9", 2, seed, (2..TROUBLE - 1).chain(HEALED + 1..=ROUNDS));
-        assert!((TROUBLE..HEALED - 2).all(|round| rounds[&round].cuts == 100), "each half has cuts: {rounds:#?}");
+        let rounds = all_right(
+            "half cut off, rounds 5 to 9",
+            2,
+            seed,
+            (2..TROUBLE - 1).chain(HEALED + 1..=ROUNDS),
+        );
+        assert!(
+            (TROUBLE..HEALED - 2).all(|round| rounds[&round].cuts == 100),
+            "each half has cuts: {rounds:#?}"
+        );
     }
 }
 
@@ -123,7 +156,8 @@ fn equal_seeds_give_equal_runs() {
 
 #[test]
 fn traffic_stays_near_its_formula() {
-    let (formula, healthy, troubled) = (scale::formula(3), scale::healthy(3, 1), scale::troubled(3, 1));
+    let (formula, healthy, troubled) =
+        (scale::formula(3), scale::healthy(3, 1), scale::troubled(3, 1));
     // The formula counts only the first wave of speakers.
     assert!((formula * 9 / 10..formula * 3 / 2).contains(&healthy.bytes), "{formula}: {healthy:?}");
     assert!(troubled.bytes < 3 * formula && troubled.same >= 95, "{formula}: {troubled:?}");

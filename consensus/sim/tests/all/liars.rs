@@ -1,5 +1,6 @@
-//! Committees of nine with Byzantine members of every kind: safe with up to four, and live with two; three and four hold the shard up until
-//! enough of them are honest again. `smt-sim --liars N` runs more seeds.
+//! Committees of nine with Byzantine members of every kind: safe with up to four, and live with
+//! two; three and four hold the shard up until enough of them are honest again. `smt-sim --liars N`
+//! runs more seeds.
 
 use smt_sim::{Options, Verdict, simulate, sweep};
 
@@ -14,7 +15,11 @@ fn nine_replicas_bear_their_liars() {
             println!("smt-sim --liars {liars} --seed {seed} --trace: {name}: {what}");
         }
         assert!(totals.failed.is_empty());
-        assert!(totals.faults.keys().filter(|kind| kind.starts_with("lie")).count() > 4, "{:?}", totals.faults);
+        assert!(
+            totals.faults.keys().filter(|kind| kind.starts_with("lie")).count() > 4,
+            "{:?}",
+            totals.faults
+        );
     }
 }
 
@@ -30,6 +35,7 @@ fn operations_go_on_after_a_sequencer_has_signed_two_entries() {
         assert_eq!(counts.handed_over, 1, "{again}: the sequencer is replaced");
         convictions += usize::from(counts.evidence.contains("two_entries"));
     }
-    // It takes an honest replica that receives both entries before the hand-over, and that depends on the schedule.
+    // It takes an honest replica that receives both entries before the hand-over, and that depends
+    // on the schedule.
     assert!(convictions > 0, "no seed has evidence of the two entries");
 }

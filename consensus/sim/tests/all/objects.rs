@@ -82,20 +82,30 @@ fn after_its_expiry_an_operation_has_its_outcome_or_has_never_run() {
     lab.confirm(2, 2);
     lab.live(50_000, |_| true);
     assert_eq!(ask(&mut lab, 2, &held), Err(Unordered::NeverRan));
-    assert_eq!(lab.replica(2).ledger().lane(&ran.operation.lane_id()).unwrap().next.0, 0, "the lane is forgotten");
+    assert_eq!(
+        lab.replica(2).ledger().lane(&ran.operation.lane_id()).unwrap().next.0,
+        0,
+        "the lane is forgotten"
+    );
     assert!(first.is_ok() && ask(&mut lab, 2, &ran) == first);
     let early = expiring(call(0), lab.now + LIFETIME_US + 1_000_000);
     assert!(matches!(ask(&mut lab, 2, &early), Err(Unordered::ExpiresTooLate { .. })));
 }
 
-/// Otherwise a replica that lacks an outcome would say of an operation that has run that its object is unknown.
+/// Otherwise a replica that lacks an outcome would say of an operation that has run that its object
+/// is unknown.
 #[test]
 fn a_lane_tells_what_has_run_after_its_object_is_removed() {
     let mut lab = Lab::new(0);
     let object = create(&mut lab, &smt_attacks::Source::new(&[(1, "")]).module());
     run(&mut lab, object, (1, Vec::new()));
-    run(&mut lab, registry_of(ShardAddress::ROOT), (RegistryMethod::Remove as u32, vec![trader::bytes(&object.0)]));
-    let [used, new] = [0, 1].map(|seq| ask(&mut lab, 2, &sign(keys::public_key(4, 0), object, seq, (2, Vec::new()))));
+    run(
+        &mut lab,
+        registry_of(ShardAddress::ROOT),
+        (RegistryMethod::Remove as u32, vec![trader::bytes(&object.0)]),
+    );
+    let [used, new] = [0, 1]
+        .map(|seq| ask(&mut lab, 2, &sign(keys::public_key(4, 0), object, seq, (2, Vec::new()))));
     assert!(
         matches!((&used, &new), (Err(Unordered::SeqUsed { .. }), Err(Unordered::UnknownObject))),
         "{used:?} {new:?}"
@@ -106,7 +116,11 @@ fn a_lane_tells_what_has_run_after_its_object_is_removed() {
 fn two_clients_with_one_key_do_not_meet() {
     let mut lab = Lab::new(0);
     for lane in [1, 2] {
-        lab.operate(lane, 0, &keys::sign_operation(Operation { lane: lane as u64, ..call(0).operation }));
+        lab.operate(
+            lane,
+            0,
+            &keys::sign_operation(Operation { lane: lane as u64, ..call(0).operation }),
+        );
     }
     lab.live(50_000, |_| true);
     assert_eq!(answers(&lab).iter().map(|(_, sum)| sum).sum::<u8>(), 1 + 2);
@@ -123,12 +137,18 @@ fn operations_at_the_edge_of_their_time_depose_no_sequencer() {
         for node in if ahead_us > 0 { 0..1 } else { 1..3 } {
             lab.places[node].ahead_us = 2_000_000;
         }
-        let expires_us =
-            lab.now.saturating_add_signed(if ahead_us > 0 { 1_500_000 } else { LIFETIME_US as i64 + 1_900_000 });
+        let expires_us = lab.now.saturating_add_signed(if ahead_us > 0 {
+            1_500_000
+        } else {
+            LIFETIME_US as i64 + 1_900_000
+        });
         lab.operate(1, 0, &expiring(call(0), expires_us));
         // Its lane is about to be forgotten.
         lab.operate(1, 0, &call_of(1, 1));
-        lab.live(3_000_000, |mail| !matches!(&mail.message, Message::Report(report) if report.doubt));
+        lab.live(
+            3_000_000,
+            |mail| !matches!(&mail.message, Message::Report(report) if report.doubt),
+        );
         assert!(lab.mail.is_empty(), "{ahead_us}: {:?}", lab.mail);
     }
 }
@@ -155,7 +175,8 @@ fn two_of_three_go_on_whatever_was_final_while_the_third_suspected_the_sequencer
         lab.operate(1, seq, &call(seq));
         lab.live(20_000, |mail| mail.to != 2 && mail.from != 2);
     }
-    // Replica 2 suspects the sequencer. The proof that 20 entries are final goes with the memory of the two others, and one of them never returns.
+    // Replica 2 suspects the sequencer. The proof that 20 entries are final goes with the memory of
+    // the two others, and one of them never returns.
     lab.lose(|_| true);
     (0..2).for_each(|node| lab.stop(node));
     lab.start(1);
@@ -163,7 +184,11 @@ fn two_of_three_go_on_whatever_was_final_while_the_third_suspected_the_sequencer
     lab.operate(2, 101, &call_of(2, 0));
     lab.live(1_000_000, |_| true);
     let (_, token, answer) = lab.done.last().unwrap();
-    assert!(*token == 101 && answer.as_ref().unwrap().outcome.as_ref().unwrap()[0] >= 21, "{:?}", lab.done.last());
+    assert!(
+        *token == 101 && answer.as_ref().unwrap().outcome.as_ref().unwrap()[0] >= 21,
+        "{:?}",
+        lab.done.last()
+    );
 }
 
 #[test]
@@ -211,11 +236,20 @@ fn a_confirmation_asked_for_at_the_start_comes_once_the_replica_votes() {
 fn what_an_entry_has_no_fuel_for_runs_in_the_next_one() {
     let mut lab = Lab::new(0);
     let operation = |seq, method, arguments: &[ciborium::Value]| {
-        let signed = sign(keys::public_key(4, 0), built_in(ShardAddress::ROOT), seq, (method, arguments.to_vec()));
+        let signed = sign(
+            keys::public_key(4, 0),
+            built_in(ShardAddress::ROOT),
+            seq,
+            (method, arguments.to_vec()),
+        );
         keys::sign_operation(Operation { fuel: 1_000_000, ..signed.operation })
     };
     for seq in 0..30 {
-        lab.operate(1, seq, &operation(seq, 1, &[format!("{seq}").into(), "x".repeat(8_000).into()]));
+        lab.operate(
+            1,
+            seq,
+            &operation(seq, 1, &[format!("{seq}").into(), "x".repeat(8_000).into()]),
+        );
     }
     lab.live(200_000, |_| true);
     let first = lab.replica(0).ledger().ran();
@@ -224,11 +258,19 @@ fn what_an_entry_has_no_fuel_for_runs_in_the_next_one() {
         lab.operate(1, seq, &operation(seq, 5, &["".into(), 30.into()]));
     }
     lab.live(500_000, |_| true);
-    assert!((140..200).contains(&lab.done.len()), "{} answers from 30 MiB of the budget", lab.done.len() - 30);
+    assert!(
+        (140..200).contains(&lab.done.len()),
+        "{} answers from 30 MiB of the budget",
+        lab.done.len() - 30
+    );
     lab.live(2_500_000, |_| true);
     assert_eq!((lab.done.len(), lab.replica(1).log_head().term), (330, Epoch(0)));
     assert!(lab.done.iter().all(|(_, _, answer)| answer.as_ref().unwrap().outcome.is_ok()));
-    assert!(lab.replica(0).ledger().ran() - first >= 4, "{}", lab.replica(0).ledger().ran() - first);
+    assert!(
+        lab.replica(0).ledger().ran() - first >= 4,
+        "{}",
+        lab.replica(0).ledger().ran() - first
+    );
 }
 
 #[test]
@@ -284,7 +326,11 @@ fn an_upgrade_goes_on_when_the_sequencer_dies() {
     let [old, new] = ["chat", "chat2"].map(smt_fixtures::module);
     let [room, _] = [&old, &new].map(|module| create(&mut lab, module));
     for caller in 0..2_000 {
-        lab.operate(1, 0, &sign(keys::public_key(4, caller), room, 0, (3, vec!["somebody".into()])));
+        lab.operate(
+            1,
+            0,
+            &sign(keys::public_key(4, caller), room, 0, (3, vec!["somebody".into()])),
+        );
     }
     lab.live(500_000, |_| true);
     run(&mut lab, registry_of(ShardAddress::ROOT), trader::upgrade(&room, &new));
@@ -312,12 +358,14 @@ fn counts(lab: &Lab, node: usize, object: &Address) -> trader::Counts {
     trader::counts(lab.replica(node).ledger().live_objects(), object).unwrap()
 }
 
-/// The sequencer is about to list a task. Tries every way in which it can die with that: before it, or after each subset of the others has got
-/// its entry; with or without their votes; with a restart of the others; and whether it returns at once or after it was replaced.
+/// The sequencer is about to list a task. Tries every way in which it can die with that: before it,
+/// or after each subset of the others has got its entry; with or without their votes; with a
+/// restart of the others; and whether it returns at once or after it was replaced.
 fn whenever_the_sequencer_dies(lab: &Lab, check: impl Fn(&Lab, usize) -> bool) {
     let size = lab.places.len();
     for case in 0..1 << (size + 3) {
-        let [has_listed, has_votes, all_restart, is_late] = [0, 1, 2, 3].map(|bit| case >> bit & 1 == 1);
+        let [has_listed, has_votes, all_restart, is_late] =
+            [0, 1, 2, 3].map(|bit| case >> bit & 1 == 1);
         let hears = |node: usize| case >> (3 + node) & 1 == 1;
         let is_entry = |mail: &Mail| matches!(mail.message, Message::Entry(..));
         let mut lab = lab.copy();
@@ -336,11 +384,17 @@ fn whenever_the_sequencer_dies(lab: &Lab, check: impl Fn(&Lab, usize) -> bool) {
         }
         if is_late {
             lab.live(4_000_000, |_| true);
-            assert!((1..size).all(|node| check(&lab, node)), "case {case:b} of {size} replicas, without the first");
+            assert!(
+                (1..size).all(|node| check(&lab, node)),
+                "case {case:b} of {size} replicas, without the first"
+            );
         }
         lab.start(0);
         lab.live(4_000_000, |_| true);
-        assert!((0..size).all(|node| check(&lab, node) && !has_tasks(&lab, node)), "case {case:b} of {size} replicas");
+        assert!(
+            (0..size).all(|node| check(&lab, node) && !has_tasks(&lab, node)),
+            "case {case:b} of {size} replicas"
+        );
     }
 }
 
@@ -364,8 +418,11 @@ fn a_payment_reaches_its_program_once_whenever_the_sequencer_dies() {
         lab.submit(1, &pay(&payer, 0, object, 100));
         lab.live(20_000, |_| true);
         whenever_the_sequencer_dies(&lab, |lab, node| {
-            let found =
-                (counts(lab, node, &object).held, lab.balance(node, &object), lab.balance(node, &payer.address));
+            let found = (
+                counts(lab, node, &object).held,
+                lab.balance(node, &object),
+                lab.balance(node, &payer.address),
+            );
             found == (50, 50, before - 50)
         });
     }
@@ -404,7 +461,10 @@ fn a_payment_to_an_address_without_an_object_comes_back_and_leaves_no_account() 
     lab.live(2_500_000, |_| true);
     lab.restart(1);
     for node in 0..3 {
-        assert_eq!((lab.balance(node, &payer.address), lab.replica(node).ledger().account_count()), before);
+        assert_eq!(
+            (lab.balance(node, &payer.address), lab.replica(node).ledger().account_count()),
+            before
+        );
     }
     let earlier = lab.replica(0).ledger().accounts_at(epoch).unwrap().build().unwrap();
     assert_eq!(earlier.account_proof(&nobody), proof, "an earlier cut still has it");
@@ -415,19 +475,31 @@ fn a_message_to_a_dead_shard_stays_pending_and_gets_its_one_reply_when_the_shard
     let mut lab = Lab::new(1);
     let (here, there) = (lab.shape.shards[0], lab.shape.shards[1]);
     let registry = registry_of(here);
-    trader::publish(trader::MODULE).into_iter().for_each(|call| drop(run(&mut lab, registry, call)));
-    let object = Address(*run(&mut lab, registry, trader::create(trader::MODULE)).last_chunk().unwrap());
+    trader::publish(trader::MODULE)
+        .into_iter()
+        .for_each(|call| drop(run(&mut lab, registry, call)));
+    let object =
+        Address(*run(&mut lab, registry, trader::create(trader::MODULE)).last_chunk().unwrap());
     lab.submit(1, &pay(&lab.owner(0, 0), 0, object, 100));
     lab.live(3_000_000, |_| true);
-    let held = |lab: &Lab| (counts(lab, 1, &object).held, lab.replica(1).ledger().live_objects().pending(&object));
+    let held = |lab: &Lab| {
+        (counts(lab, 1, &object).held, lab.replica(1).ledger().live_objects().pending(&object))
+    };
 
     (3..6).for_each(|node| lab.stop(node));
-    run(&mut lab, object, (13, vec![trader::bytes(&built_in(there).0), 20.into(), 0.into(), 0.into()]));
+    run(
+        &mut lab,
+        object,
+        (13, vec![trader::bytes(&built_in(there).0), 20.into(), 0.into(), 0.into()]),
+    );
     lab.live(70_000_000, |_| true);
     assert_eq!(held(&lab), (30, 1), "the sender cannot know that the message will not run");
     (3..6).for_each(|node| lab.start(node));
     lab.live(40_000_000, |_| true);
-    assert_eq!((held(&lab), lab.balance(1, &object), counts(&lab, 1, &object).faults), ((50, 0), 50, 0));
+    assert_eq!(
+        (held(&lab), lab.balance(1, &object), counts(&lab, 1, &object).faults),
+        ((50, 0), 50, 0)
+    );
 }
 
 #[test]
@@ -438,7 +510,9 @@ fn a_delivery_gets_no_vote_from_a_replica_that_lacks_its_cut() {
     lab.live(20_000, |_| true);
     let ran = lab.replica(0).ledger().ran();
     // Replica 1 gets the cut and no entry. Replica 2 gets entries and no cut.
-    lab.live(950_000, |mail| mail.to == 0 || (mail.to == 2) == matches!(mail.message, Message::Entry(..)));
+    lab.live(950_000, |mail| {
+        mail.to == 0 || (mail.to == 2) == matches!(mail.message, Message::Entry(..))
+    });
     assert!(has_tasks(&lab, 0) && lab.replica(2).decided() < lab.replica(0).decided());
     assert_eq!([0, 2].map(|node| lab.replica(node).ledger().ran()), [ran; 2]);
     lab.live(50_000, |mail| mail.to != 1);
@@ -460,7 +534,10 @@ fn a_thousand_calls_at_one_time_leave_room_for_payments_and_other_objects() {
         lab.live(20_000, |_| true);
         assert_eq!(lab.stages(1, Stage::Final).len() as u64, seq + 1);
         assert!(counts(&lab, 1, &busy).rung - before <= 64, "one short entry in 20 ms");
-        assert!(seq < 3 || counts(&lab, 1, &other).rung == 1, "the other object does not wait for all of them");
+        assert!(
+            seq < 3 || counts(&lab, 1, &other).rung == 1,
+            "the other object does not wait for all of them"
+        );
     }
     assert_eq!((counts(&lab, 1, &busy).rung, lab.replica(1).log_head().term), (1_000, Epoch(0)));
 }

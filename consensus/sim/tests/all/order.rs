@@ -1,4 +1,5 @@
-//! The ordered log: every schedule within small bounds, and what the search does not reach. `smt-sim order` goes deeper.
+//! The ordered log: every schedule within small bounds, and what the search does not reach.
+//! `smt-sim order` goes deeper.
 
 use smt_consensus::order::failover::{NoCut, PATIENCE_MAX, Progress, next_cut, suspects_from};
 use smt_consensus::order::log::{Counted, Link, Log, LogReport, OPEN_MAX, Taken};
@@ -77,7 +78,9 @@ fn liars_fill_nothing() {
     assert_eq!(log.count(&vote(1, 1, 3)), Counted::Open);
     assert_eq!(log.count(&vote(1, 2, 3)), Counted::Twice(point(1, 1).entry));
     let before = log.clone();
-    for vote in [vote(1, 1, 4), vote(OPEN_MAX + 1, 1, 3), LogVote { term: Epoch(1), ..vote(2, 1, 3) }] {
+    for vote in
+        [vote(1, 1, 4), vote(OPEN_MAX + 1, 1, 3), LogVote { term: Epoch(1), ..vote(2, 1, 3) }]
+    {
         assert_eq!(log.count(&vote), Counted::Open);
     }
     assert_eq!(log, before);
@@ -92,7 +95,8 @@ fn what_is_missing_is_asked_for_from_the_first_gap_on() {
     assert_eq!(log.first_missing(), 4);
     log.take(link(6, 1));
     assert_eq!(log.first_missing(), 4);
-    // A liar's entry fits the one before. That it is not the right one shows when all behind it are here.
+    // A liar's entry fits the one before. That it is not the right one shows when all behind it are
+    // here.
     log.take(link(4, 1));
     log.take(Link { before: point(4, 1).entry, ..link(5, 2) });
     // An answer that begins with an entry held here could be used up by it.
@@ -139,15 +143,23 @@ fn cuts_change_sequencer_and_patience() {
     let log = log(3, 0, cut);
     let decided = |epoch, suspects: [Option<bool>; 3]| {
         let report = |doubt| LogReport { log: LogPoint::default(), doubt };
-        let reports = (0..).zip(suspects).filter_map(|(place, doubt)| Some((ReplicaIndex(place), report(doubt?))));
+        let reports = (0..)
+            .zip(suspects)
+            .filter_map(|(place, doubt)| Some((ReplicaIndex(place), report(doubt?))));
         next_cut(&log, Epoch(epoch), &reports.collect()).unwrap()
     };
     assert_eq!(decided(1, [Some(false), Some(false), None]), cut);
     assert_eq!(decided(8, [Some(false), Some(false), None]), LogHead { patience: 0, ..cut });
     assert_eq!(decided(8, [Some(true), Some(false), Some(false)]), LogHead { patience: 2, ..cut });
     let next = LogHead { patience: 2, term: Epoch(3), ..cut };
-    assert_eq!(decided(3, [Some(true), Some(true), None]), LogHead { sequencer: ReplicaIndex(0), ..next });
-    assert_eq!(decided(3, [None, Some(true), Some(true)]), LogHead { sequencer: ReplicaIndex(1), ..next });
+    assert_eq!(
+        decided(3, [Some(true), Some(true), None]),
+        LogHead { sequencer: ReplicaIndex(0), ..next }
+    );
+    assert_eq!(
+        decided(3, [None, Some(true), Some(true)]),
+        LogHead { sequencer: ReplicaIndex(1), ..next }
+    );
 }
 
 #[test]
@@ -156,26 +168,48 @@ fn suspicions_come_in_time() {
     let near = RoundTrip::default();
     let cases = [
         ("nothing waits", Progress::default(), None),
-        ("nothing becomes final", Progress { waiting_since: Some(P), ..Progress::default() }, Some(2 * P)),
+        (
+            "nothing becomes final",
+            Progress { waiting_since: Some(P), ..Progress::default() },
+            Some(2 * P),
+        ),
         (
             "others become final",
             Progress { waiting_since: Some(P), final_at: 3 * P, ..Progress::default() },
             Some(4 * P),
         ),
-        ("one is left out", Progress { waiting_since: Some(P), final_at: 9 * P, ..Progress::default() }, Some(9 * P)),
+        (
+            "one is left out",
+            Progress { waiting_since: Some(P), final_at: 9 * P, ..Progress::default() },
+            Some(9 * P),
+        ),
         (
             "a new sequencer",
             Progress { waiting_since: Some(P), appointed_at: 5 * P, ..Progress::default() },
             Some(6 * P),
         ),
-        ("another suspects", Progress { final_at: P, suspecting: 1, ..Progress::default() }, Some(P + P / 2)),
+        (
+            "another suspects",
+            Progress { final_at: P, suspecting: 1, ..Progress::default() },
+            Some(P + P / 2),
+        ),
     ];
     for (name, progress, expected) in cases {
-        assert_eq!(suspects_from(&log(3, 1, LogHead::default()), &progress, near), expected, "{name}");
+        assert_eq!(
+            suspects_from(&log(3, 1, LogHead::default()), &progress, near),
+            expected,
+            "{name}"
+        );
         let own = suspects_from(&log(3, 0, LogHead::default()), &progress, near);
         assert_eq!(own.is_some(), progress.waiting_since.is_some(), "{name}: the sequencer itself");
-        assert!(own.is_none_or(|own| own > P + (P << PATIENCE_MAX)), "{name}: the sequencer is the last");
+        assert!(
+            own.is_none_or(|own| own > P + (P << PATIENCE_MAX)),
+            "{name}: the sequencer is the last"
+        );
         let patient = LogHead { patience: 1, ..LogHead::default() };
-        assert!(suspects_from(&log(3, 1, patient), &progress, near) >= expected, "{name}: more patience");
+        assert!(
+            suspects_from(&log(3, 1, patient), &progress, near) >= expected,
+            "{name}: more patience"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! When batches and entries leave (protocol.md 5.9). In the lab no time passes by itself, so a wait for a timer shows as a missing answer.
+//! When batches and entries leave (protocol.md 5.9). In the lab no time passes by itself, so a wait
+//! for a timer shows as a missing answer.
 
 use smt_consensus::{Ledger as _, Params, Stage};
 use smt_ledger::objects::built_in;
@@ -26,7 +27,11 @@ fn submit(lab: &mut Lab, node: usize, n: usize) {
 }
 
 fn operate(lab: &mut Lab, node: usize, seq: u64) {
-    lab.operate(node, seq, &add(keys::public_key(4, 0), built_in(ShardAddress::ROOT), seq, COUNT, 1));
+    lab.operate(
+        node,
+        seq,
+        &add(keys::public_key(4, 0), built_in(ShardAddress::ROOT), seq, COUNT, 1),
+    );
 }
 
 /// The sizes of the batches and entries that are on their way to replica 1.
@@ -119,12 +124,14 @@ fn a_replica_that_has_caught_up_has_room_to_vote() {
     assert_eq!(lab.stages(0, Stage::Final).len(), 3_100);
 }
 
-/// A follower may have only two requests open, so it would fetch single batches more slowly than a shard makes them.
+/// A follower may have only two requests open, so it would fetch single batches more slowly than a
+/// shard makes them.
 #[test]
 fn a_follower_has_room_for_the_batches_that_come_with_each_cut() {
     let mut lab = shard(3);
     let (follower, _) = lab.newcomer(2);
-    let fits = |mail: &Mail| mail.from != follower || !matches!(mail.message, Message::Ask(Ask::Batch(_)));
+    let fits =
+        |mail: &Mail| mail.from != follower || !matches!(mail.message, Message::Ask(Ask::Batch(_)));
     keep_paying(&mut lab, 0..4_000, fits);
     lab.live(2_000_000, fits);
     assert_eq!(lab.stages(follower, Stage::Snapshotted).len(), 4_000);

@@ -1,4 +1,5 @@
-//! Every planted bug is caught: by some seed, or, where few seeds come near it, by some short schedule around a contested slot.
+//! Every planted bug is caught: by some seed, or, where few seeds come near it, by some short
+//! schedule around a contested slot.
 
 use crate::closings;
 use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
@@ -34,7 +35,8 @@ fn are_left_out() -> bool {
     !ARE_BUILT_IN
 }
 
-/// The first sequencer is dead. One of the others knows it, and the third has to believe it soon, or the next cut keeps the dead one.
+/// The first sequencer is dead. One of the others knows it, and the third has to believe it soon,
+/// or the next cut keeps the dead one.
 fn late_hand_over() -> Option<String> {
     let mut lab = Lab::new(0);
     let call = |seq| add(keys::public_key(4, 0), built_in(ShardAddress::ROOT), seq, COUNT, 1);
@@ -48,7 +50,8 @@ fn late_hand_over() -> Option<String> {
     lab.live(100_000, |mail| mail.to != 2);
     lab.live(230_000, is_heard);
     let term = lab.replica(1).log_head().term;
-    (term == Epoch(0)).then(|| format!("no other sequencer {} µs after the last operation", 330_000))
+    (term == Epoch(0))
+        .then(|| format!("no other sequencer {} µs after the last operation", 330_000))
 }
 
 #[test]
@@ -56,8 +59,9 @@ fn a_dead_sequencer_is_replaced_by_the_next_cut() {
     assert_eq!(late_hand_over(), None);
 }
 
-/// The seeds below `end`, beginning with the one that is known to catch this bug. If a change of the simulator makes that seed miss it, the
-/// search goes on and only takes longer; `scripts/sim --planted` then prints the new seed.
+/// The seeds below `end`, beginning with the one that is known to catch this bug. If a change of
+/// the simulator makes that seed miss it, the search goes on and only takes longer;
+/// `scripts/sim --planted` then prints the new seed.
 fn seeds(bug: Bug, end: u64) -> impl Iterator<Item = u64> {
     let known = match bug {
         Bug::IgnoreOperationSeq => 1,
@@ -87,8 +91,10 @@ fn caught(bug: Bug) -> Option<String> {
         return late_hand_over();
     }
     if bug == Bug::BelieveOneReplica {
-        let (name, options) = troubles(2).into_iter().find(|(_, options)| !options.liars.is_empty())?;
-        let (round, _) = hierarchy::run(options, 1).into_iter().find(|(_, found)| found.is_deceived)?;
+        let (name, options) =
+            troubles(2).into_iter().find(|(_, options)| !options.liars.is_empty())?;
+        let (round, _) =
+            hierarchy::run(options, 1).into_iter().find(|(_, found)| found.is_deceived)?;
         return Some(format!("hierarchy, {name}, round {round}: a false root"));
     }
     if bug == Bug::AskOneOnly {
@@ -99,7 +105,9 @@ fn caught(bug: Bug) -> Option<String> {
         let invariant = if bug == Bug::IgnoreRates { RATES } else { PAYER };
         let mut priced = seeds(bug, SEEDS).filter(|seed| seed % 4 == 1);
         return priced.find_map(|seed| match simulate(seed, Options::default()).verdict {
-            Verdict::Failed(name, what) if name == invariant => Some(format!("seed {seed}: {name}: {what}")),
+            Verdict::Failed(name, what) if name == invariant => {
+                Some(format!("seed {seed}: {name}: {what}"))
+            }
             _ => None,
         });
     }
@@ -144,7 +152,8 @@ fn every_planted_bug_is_caught() {
     assert!(missed.is_empty(), "not caught: {missed:?}");
 }
 
-/// Whether a run has the faults that a bug of progress needs. Trying these seeds alone saves minutes; `smt-sim --planted` tries all.
+/// Whether a run has the faults that a bug of progress needs. Trying these seeds alone saves
+/// minutes; `smt-sim --planted` tries all.
 fn is_promising(bug: Bug, faults: &Faults) -> bool {
     let plots = |lie: Lie| faults.plot.is_some_and(|lies| lies.contains(&lie));
     let is_quiet = !faults.any() && faults.call_every > 0 && faults.wrong_clock == 0;
@@ -154,8 +163,12 @@ fn is_promising(bug: Bug, faults: &Faults) -> bool {
         Bug::FirstQuorumDecides => plots(Lie::Idle) && is_quiet && faults.outage.is_none(),
         Bug::PrepareWithoutProof => plots(Lie::Split) && is_quiet,
         Bug::SignWithWrongClock => faults.wrong_clock > 0,
-        Bug::CountDroppedEntries => faults.answer_bytes == 1 && faults.call_every > 0 && faults.crash > 0,
-        Bug::StormOfCuts => matches!(faults.outage, Some((Outage::Quorum, _))) && faults.link_max == 0,
+        Bug::CountDroppedEntries => {
+            faults.answer_bytes == 1 && faults.call_every > 0 && faults.crash > 0
+        }
+        Bug::StormOfCuts => {
+            matches!(faults.outage, Some((Outage::Quorum, _))) && faults.link_max == 0
+        }
         _ => matches!(faults.outage, Some((Outage::Kinds(_), _))) && faults.deaths,
     }
 }
@@ -166,10 +179,16 @@ fn seeds_catch_every_planted_bug_of_progress() {
         return;
     }
     for bug in Bug::PROGRESS {
-        let needs_liars =
-            [Bug::JoinUncheckedStamp, Bug::MovingClockLimit, Bug::FirstQuorumDecides, Bug::PrepareWithoutProof];
-        let options = Options { liars: if needs_liars.contains(&bug) { 2 } else { 0 }, ..Options::default() };
-        let mut promising = seeds(bug, 2_000).filter(|seed| is_promising(bug, World::new(*seed, options).faults()));
+        let needs_liars = [
+            Bug::JoinUncheckedStamp,
+            Bug::MovingClockLimit,
+            Bug::FirstQuorumDecides,
+            Bug::PrepareWithoutProof,
+        ];
+        let options =
+            Options { liars: if needs_liars.contains(&bug) { 2 } else { 0 }, ..Options::default() };
+        let mut promising =
+            seeds(bug, 2_000).filter(|seed| is_promising(bug, World::new(*seed, options).faults()));
         plant(Some(bug));
         let caught = promising.find_map(|seed| match simulate(seed, options).verdict {
             Verdict::Failed(name, what) => Some((seed, name, what)),
@@ -203,7 +222,9 @@ fn seeds_with_small_limits_catch_every_planted_bug_of_limits() {
             _ => None,
         });
         plant(None);
-        let Some((seed, name, what)) = caught else { panic!("{bug:?} is not caught by invariant {invariant}") };
+        let Some((seed, name, what)) = caught else {
+            panic!("{bug:?} is not caught by invariant {invariant}")
+        };
         println!("{bug:?}: {}: {name}: {what}", options.command(seed));
         let control = simulate(seed, options).verdict;
         assert!(!matches!(control, Verdict::Failed(..)), "without {bug:?}: {control:?}");
@@ -218,7 +239,8 @@ fn every_planted_bug_of_the_log_is_caught() {
     for bug in Bug::LOG {
         plant(Some(bug));
         let liar = matches!(bug, Bug::AnswerAtFixed | Bug::ForgetPrepareVotes).then_some(0);
-        let found = search(Bounds { every: 10, room: 100_000, ..Bounds::new(liar, 2, 2, 2) }, |_| {});
+        let found =
+            search(Bounds { every: 10, room: 100_000, ..Bounds::new(liar, 2, 2, 2) }, |_| {});
         plant(None);
         let Some((broken, schedule)) = found.failed else { panic!("{bug:?} is not caught") };
         println!("{bug:?}: {} states, {broken}: {schedule:#?}", found.states);

@@ -1,5 +1,5 @@
-//! Schedules that once stopped a shard for good, one test each; and the search for more of them. What is shorter as a planted bug is in
-//! `planted.rs`.
+//! Schedules that once stopped a shard for good, one test each; and the search for more of them.
+//! What is shorter as a planted bug is in `planted.rs`.
 
 mod clocks;
 mod distance;
@@ -20,14 +20,19 @@ use smt_types::cut::{CutVote, Phase};
 use smt_types::header::CertifiedHeader;
 use smt_types::message::{Ask, MAX_MESSAGE_BYTES, Message};
 use smt_types::report::{BatchBits, MAX_REPORT_BATCHES};
-use smt_types::{Bounded, Canonical, Digest, Epoch, ReplicaIndex, Seq, Signature, SignedOperation, Signer, View};
+use smt_types::{
+    Bounded, Canonical, Digest, Epoch, ReplicaIndex, Seq, Signature, SignedOperation, Signer, View,
+};
 
 fn epoch(lab: &Lab, node: usize) -> u64 {
     lab.replica(node).decided().0
 }
 
 fn credited(lab: &Lab, node: usize) -> usize {
-    lab.events.iter().filter(|(at, event)| *at == node && matches!(event, Event::Credited { .. })).count()
+    lab.events
+        .iter()
+        .filter(|(at, event)| *at == node && matches!(event, Event::Credited { .. }))
+        .count()
 }
 
 const SECOND: u64 = 1_000_000;
@@ -45,13 +50,19 @@ fn is_answered(lab: &Lab, token: u64) -> bool {
     lab.done.iter().any(|(_, other, answer)| *other == token && answer.is_ok())
 }
 
-/// Within five seconds the first shard cuts, makes a new payment final at each of `gateways`, and runs a new operation.
+/// Within five seconds the first shard cuts, makes a new payment final at each of `gateways`, and
+/// runs a new operation.
 #[track_caller]
 fn assert_works(lab: &mut Lab, gateways: &[usize]) {
     let (before, payee) = (epoch(lab, gateways[0]), lab.owner(0, 9).address);
     let payment = |lab: &Lab, node: usize| {
         let owner = lab.owner(0, node);
-        pay(&owner, lab.replica(node).ledger().account(&owner.address).unwrap().next_seq.0, payee, 1)
+        pay(
+            &owner,
+            lab.replica(node).ledger().account(&owner.address).unwrap().next_seq.0,
+            payee,
+            1,
+        )
     };
     let payments: Vec<_> = gateways.iter().map(|node| (*node, payment(lab, *node))).collect();
     payments.iter().for_each(|(node, payment)| lab.submit(*node, payment));
@@ -61,18 +72,23 @@ fn assert_works(lab: &mut Lab, gateways: &[usize]) {
     assert!(epoch(lab, gateways[0]) >= before + 3, "cuts go on");
     assert!(is_answered(lab, token), "operations go on");
     for (node, payment) in payments {
-        assert!(lab.stages(node, Stage::Final).contains(&payment.payment.id()), "payments go on at {node}");
+        assert!(
+            lab.stages(node, Stage::Final).contains(&payment.payment.id()),
+            "payments go on at {node}"
+        );
     }
 }
 
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn a_quorum_that_is_up_goes_on() {
-    let failed = survivors::sweep(0..1_200, |seed, what| println!("smt-sim survivors {seed}: {what}"));
+    let failed =
+        survivors::sweep(0..1_200, |seed, what| println!("smt-sim survivors {seed}: {what}"));
     assert_eq!(failed, 0);
 }
 
-/// Views run ahead while a quorum is missing. Who comes back later and whoever is left of the others still meet.
+/// Views run ahead while a quorum is missing. Who comes back later and whoever is left of the
+/// others still meet.
 #[test]
 fn far_views_meet() {
     let mut lab = Lab::new(0);
@@ -88,7 +104,8 @@ fn far_views_meet() {
     assert!(epoch(&lab, 0) > before + 20 && epoch(&lab, 2) > before + 20);
 }
 
-/// A gateway that hears nobody batches its payments again and again. It still has room for others when the way opens.
+/// A gateway that hears nobody batches its payments again and again. It still has room for others
+/// when the way opens.
 #[test]
 fn a_gateway_that_was_cut_off_for_long_has_room() {
     let mut lab = Lab::new(0);
@@ -106,7 +123,8 @@ fn a_gateway_that_was_cut_off_for_long_has_room() {
     assert_eq!([a, b].map(|owner| lab.replica(1).ledger().cut_seq(&owner.address)), [Seq(1); 2]);
 }
 
-/// The batches of one way are lost, the certificates arrive: each is a question, and no question is asked without a pause.
+/// The batches of one way are lost, the certificates arrive: each is a question, and no question is
+/// asked without a pause.
 #[test]
 fn a_lost_batch_makes_no_storm() {
     let mut lab = Lab::new(0);
@@ -127,7 +145,8 @@ fn a_lost_batch_makes_no_storm() {
     assert!((2..100).contains(&batches), "sent {batches} times in 3 s");
 }
 
-/// No header is gossiped, and of every shard another replica is dead. Credits arrive all the same, and their sources hear of it.
+/// No header is gossiped, and of every shard another replica is dead. Credits arrive all the same,
+/// and their sources hear of it.
 #[test]
 fn credits_need_no_gossip() {
     let mut lab = Lab::new(1);
@@ -143,10 +162,18 @@ fn credits_need_no_gossip() {
     lab.live(10_000_000, |_| true);
     for (shard, owner) in owners.iter().enumerate() {
         let node = shard * 3 + (shard + 1) % 3;
-        assert_eq!(lab.balance(node, &owner.address), 400 - 5 - shard as u64 + 5 + ((shard + 2) % 3) as u64, "{shard}");
+        assert_eq!(
+            lab.balance(node, &owner.address),
+            400 - 5 - shard as u64 + 5 + ((shard + 2) % 3) as u64,
+            "{shard}"
+        );
         for peer in (0..3).filter(|peer| *peer == (shard + 1) % 3) {
             let peer = lab.places[peer * 3].id.shard;
-            assert_eq!(lab.replica(node).consumed_by(peer), 1, "shard {shard} does not know what {peer} has consumed");
+            assert_eq!(
+                lab.replica(node).consumed_by(peer),
+                1,
+                "shard {shard} does not know what {peer} has consumed"
+            );
         }
     }
 }
@@ -178,7 +205,8 @@ fn a_false_credit_keeps_no_true_one_from_arriving() {
     assert_eq!(credited(&lab, 3), 3);
 }
 
-/// A million credits come up under one header, in some sixty messages. No cut consumes them all at once.
+/// A million credits come up under one header, in some sixty messages. No cut consumes them all at
+/// once.
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn a_million_credits_arrive() {
@@ -186,7 +214,8 @@ fn a_million_credits_arrive() {
     let mut lab = Lab::new(1);
     let (here, owner) = (lab.places[3].id.shard, lab.owner(3, 0).address);
     let [payer, payee] = [lab.places[0].id.shard, here].map(smt_types::registry::built_in);
-    // The network has too little money for so many payments, so all but one in 1,024 are replies without any.
+    // The network has too little money for so many payments, so all but one in 1,024 are replies
+    // without any.
     let credit = |number: u64| {
         let mut id = [7; 32];
         id[..8].copy_from_slice(&number.to_le_bytes());
@@ -199,21 +228,36 @@ fn a_million_credits_arrive() {
     let all = Parcel::pack(Channel::default(), (0..CREDITS).map(credit)).unwrap();
     let header = forge::bundle(&lab, Epoch(1), here, all[all.len() - 1..].to_vec()).header;
     (3..5).for_each(|to| lab.hand(0, to, Message::Header(Box::new(header.clone()))));
-    let ending_at =
-        |count| all.binary_search_by_key(&count, |parcel| parcel.after().count).ok().map(|at| all[at].clone());
+    let ending_at = |count| {
+        all.binary_search_by_key(&count, |parcel| parcel.after().count)
+            .ok()
+            .map(|at| all[at].clone())
+    };
     let mut wanted = Some((0, CREDITS));
     while let Some((first, count)) = wanted {
-        let part =
-            ChainPart { source: header.header.shard, parcels: Stretch::gather(first, count, ending_at).unwrap() };
+        let part = ChainPart {
+            source: header.header.shard,
+            parcels: Stretch::gather(first, count, ending_at).unwrap(),
+        };
         (3..5).for_each(|to| lab.hand(0, to, Message::Chain(Box::new(part.clone()))));
         wanted = lab.mail.iter().find_map(|mail| match mail.message {
-            Message::Ask(Ask::Chain { first, count, .. }) if (mail.from, mail.to) == (3, 0) => Some((first, count)),
+            Message::Ask(Ask::Chain { first, count, .. }) if (mail.from, mail.to) == (3, 0) => {
+                Some((first, count))
+            }
             _ => None,
         });
         lab.mail.clear();
     }
-    let arrived = lab.events.iter().filter(|(at, event)| *at == 3 && matches!(event, Event::Incoming { .. })).count();
-    assert_eq!(arrived, 131_072 / 1_024 + 1, "all are verified, and memory holds one share and a parcel");
+    let arrived = lab
+        .events
+        .iter()
+        .filter(|(at, event)| *at == 3 && matches!(event, Event::Incoming { .. }))
+        .count();
+    assert_eq!(
+        arrived,
+        131_072 / 1_024 + 1,
+        "all are verified, and memory holds one share and a parcel"
+    );
     lab.stop(5);
     let mut consumed = vec![0];
     while consumed.len() < 3 {
@@ -221,12 +265,16 @@ fn a_million_credits_arrive() {
         lab.lose(|_| true);
         consumed.push(lab.replica(3).ledger().cursor(lab.places[0].id.shard).count);
         consumed.dedup();
-        assert!(lab.now < header.header.dense.time_us + 60_000_000, "the cuts consume only {consumed:?}");
+        assert!(
+            lab.now < header.header.dense.time_us + 60_000_000,
+            "the cuts consume only {consumed:?}"
+        );
     }
     assert_eq!(consumed, [0, 131_072, 262_144], "each cut takes the share of one of two sources");
 }
 
-/// One of nine lists payments of an earlier cut, which others have forgotten. No cut takes them in again.
+/// One of nine lists payments of an earlier cut, which others have forgotten. No cut takes them in
+/// again.
 #[test]
 fn a_report_that_lists_old_payments_is_left_out() {
     const LIAR: usize = 1;
@@ -248,7 +296,8 @@ fn a_report_that_lists_old_payments_is_left_out() {
         lab.deliver(|_| true);
     }
     assert!(old.is_some_and(|bits| !bits.is_empty()));
-    let listed = |epoch| stored::decision(&lab.places[0].store, Epoch(epoch)).unwrap().value.bits.len();
+    let listed =
+        |epoch| stored::decision(&lab.places[0].store, Epoch(epoch)).unwrap().value.bits.len();
     assert_eq!([1, 2, 3].map(listed), [1, 0, 0]);
 }
 
@@ -259,10 +308,13 @@ fn many_contested_slots_make_no_proposal_too_long() {
     let mut lab = Lab::with(0, 27);
     let shard = lab.places[0].id.shard;
     let key = |number: u64| public_key(0, 1_000_000 + number);
-    let all: Vec<Owner> = (0..1_024).map(key).map(|key| Owner { key, address: key.address(), shard }).collect();
+    let all: Vec<Owner> =
+        (0..1_024).map(key).map(|key| Owner { key, address: key.address(), shard }).collect();
     for (number, part) in all.chunks(all.len().div_ceil(10)).enumerate() {
         let owner = lab.owner(0, number);
-        part.iter().zip(0..).for_each(|(to, seq)| lab.submit(number, &pay(&owner, seq, to.address, 3)));
+        part.iter()
+            .zip(0..)
+            .for_each(|(to, seq)| lab.submit(number, &pay(&owner, seq, to.address, 3)));
     }
     lab.live(3_000_000, |_| true);
     let payee = lab.owner(0, 0).address;
@@ -292,8 +344,15 @@ fn a_claim_makes_nobody_behind() {
     let mut lab = Lab::with(0, 9);
     let committee = lab.shape.network.committees[0].digest();
     let (phase, value, signature) = (Phase::Prepare, Digest([1; 32]), Signature([0; 64]));
-    let mut vote =
-        CutVote { committee, epoch: Epoch(1 << 40), view: View(0), phase, value, replica: ReplicaIndex(4), signature };
+    let mut vote = CutVote {
+        committee,
+        epoch: Epoch(1 << 40),
+        view: View(0),
+        phase,
+        value,
+        replica: ReplicaIndex(4),
+        signature,
+    };
     vote.signature = StandIn::new(4).sign(&vote.digest());
     (0..4).for_each(|to| lab.hand(4, to, Message::CutVote(Box::new(vote.clone()))));
     lab.live(3_000_000, |_| true);

@@ -14,14 +14,16 @@ use smt_sim::{forge, keys};
 use smt_types::cut::Phase;
 use smt_types::message::{Message, Records};
 use smt_types::{
-    Address, BatchNumber, Bitmap, Bounded, Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, View,
+    Address, BatchNumber, Bitmap, Bounded, Digest, Epoch, PaymentId, ReplicaIndex, Seq,
+    ShardAddress, View,
 };
 use std::collections::BTreeMap;
 
 /// Epochs that are kept here.
 const RETAINED: u64 = 3;
 
-/// Three shards with payments inside and between them in their first epochs, and quiet ones after that.
+/// Three shards with payments inside and between them in their first epochs, and quiet ones after
+/// that.
 fn aged() -> (Lab, Vec<PaymentId>) {
     let mut lab = Lab::new(1);
     let (a, b, far) = (lab.owner(0, 0), lab.owner(0, 1), lab.owner(3, 0));
@@ -77,26 +79,37 @@ fn everything_old_goes_but_what_somebody_may_still_ask_for() {
     prune(store, &horizon, usize::MAX);
 
     assert_eq!(stored::first_kept(store), horizon.epoch);
-    for column in [Column::Payment, Column::History, Column::Credited, Column::Indexed, Column::Outbox, Column::Inbox] {
+    for column in [
+        Column::Payment,
+        Column::History,
+        Column::Credited,
+        Column::Indexed,
+        Column::Outbox,
+        Column::Inbox,
+    ] {
         assert_eq!(store.len(column), 0, "{column:?}");
     }
     // The gateway's newest batch, with all that belongs to it.
     let newest = stored::newest_number(store, smt_types::Epoch(0), ReplicaIndex(0)).unwrap();
     let newest = stored::number(store, smt_types::Epoch(0), ReplicaIndex(0), newest).unwrap();
     assert!(before.len(Column::Batch) > 1 && stored::batch(store, &newest).is_some());
-    for (column, rows) in [(Column::Batch, 1), (Column::Certificate, 1), (Column::Forgotten, 2), (Column::Applied, 3)] {
+    for (column, rows) in
+        [(Column::Batch, 1), (Column::Certificate, 1), (Column::Forgotten, 2), (Column::Applied, 3)]
+    {
         assert_eq!(store.len(column), rows, "{column:?}");
     }
     assert_eq!(store.len(Column::Number), 2, "its number, and the watermark");
     for column in [Column::Cut, Column::OwnHeader, Column::Report, Column::Prepared] {
-        let old =
-            store.rows().filter(|(of, key, _)| *of == column && *key < stored::epoch_key(horizon.epoch).as_slice());
+        let old = store.rows().filter(|(of, key, _)| {
+            *of == column && *key < stored::epoch_key(horizon.epoch).as_slice()
+        });
         assert_eq!(old.count(), 0, "{column:?}");
         assert!(store.len(column) > 0, "{column:?}");
     }
     // Headers that show credits stay: their shards may ask for them again.
-    let headers =
-        store.rows().filter(|(column, key, _)| *column == Column::Header && key[..5] == stored::shard_key(shard));
+    let headers = store.rows().filter(|(column, key, _)| {
+        *column == Column::Header && key[..5] == stored::shard_key(shard)
+    });
     let old: Vec<u64> = headers
         .map(|(_, key, _)| u64::from_be_bytes(key[5..].try_into().unwrap()))
         .filter(|epoch| *epoch < horizon.headers[&shard].0)
@@ -114,17 +127,27 @@ fn without_a_limit_payments_stay_and_empty_epochs_go() {
     let before = store.clone();
     prune(store, &horizon, usize::MAX);
     assert_eq!((stored::first_kept(store), stored::thinned(store)), (Epoch(0), horizon.whole));
-    let of_payments =
-        [Column::Payment, Column::History, Column::Credited, Column::Indexed, Column::Batch, Column::Applied];
+    let of_payments = [
+        Column::Payment,
+        Column::History,
+        Column::Credited,
+        Column::Indexed,
+        Column::Batch,
+        Column::Applied,
+    ];
     for column in of_payments.into_iter().chain([Column::Inbox, Column::Certificate]) {
         assert_eq!(store.len(column), before.len(column), "{column:?}");
     }
     assert_eq!(store.len(Column::Outbox), 0, "no history points to consumed credits of the outbox");
     for id in &payments {
         let (_, _, epoch) = stored::payment(store, id).unwrap();
-        assert!(index::contents(store, epoch).is_some() && stored::decision(store, epoch).is_some());
+        assert!(
+            index::contents(store, epoch).is_some() && stored::decision(store, epoch).is_some()
+        );
     }
-    for column in [Column::Cut, Column::OwnHeader, Column::Report, Column::Prepared, Column::CutVote] {
+    for column in
+        [Column::Cut, Column::OwnHeader, Column::Report, Column::Prepared, Column::CutVote]
+    {
         let end = stored::epoch_key(horizon.whole);
         let left = store.rows().filter(|(of, key, _)| *of == column && **key < end[..]).count();
         // Payments were made, or credited, in the first epochs alone.
@@ -211,20 +234,25 @@ fn what_was_deleted_is_not_taken_for_lost() {
     }
 }
 
-/// Whether a replica that has just deleted old epochs retires when a peer shows it an applied record of its own that it does not have. The
-/// record names the epoch `after` epochs after the first one that is kept.
+/// Whether a replica that has just deleted old epochs retires when a peer shows it an applied
+/// record of its own that it does not have. The record names the epoch `after` epochs after the
+/// first one that is kept.
 fn retires_for_a_missing_record(after: u64) -> bool {
     let (mut lab, _) = aged();
     let horizon = horizon(&lab, 0);
     prune(&mut lab.places[0].store, &horizon, usize::MAX);
     let committee = lab.shape.network.committee(lab.places[0].id.shard).unwrap().digest();
     let (bits, open_epoch) = (Bitmap::from_fn(1, |_| true), Epoch(horizon.epoch.0 + after));
-    lab.hand(1, 0, Message::Applied(Box::new(forge::applied(0, committee, Digest([9; 32]), bits, open_epoch))));
+    lab.hand(
+        1,
+        0,
+        Message::Applied(Box::new(forge::applied(0, committee, Digest([9; 32]), bits, open_epoch))),
+    );
     matches!(lab.replica(0).voting(), Voting::No(_))
 }
 
-/// While a cut is late, a record names the second epoch after the newest cut. Its batch may be forgotten meanwhile, and is then deleted
-/// together with that cut.
+/// While a cut is late, a record names the second epoch after the newest cut. Its batch may be
+/// forgotten meanwhile, and is then deleted together with that cut.
 #[test]
 fn a_replayed_record_retires_a_replica_only_if_it_cannot_have_been_deleted() {
     assert!(!retires_for_a_missing_record(1));
@@ -266,13 +294,17 @@ fn under_steady_traffic_only_the_history_grows() {
     let mut lab = Lab::new(1);
     let (here, there) = (lab.places[0].id.shard, lab.places[3].id.shard);
     let (a, b, far, cheat) = (lab.owner(0, 0), lab.owner(0, 1), lab.owner(3, 0), lab.owner(0, 2));
-    let stray =
-        |shard: ShardAddress| (0..=255).map(|byte| Address::of_object([byte; 32])).find(|to| shard.contains(to));
+    let stray = |shard: ShardAddress| {
+        (0..=255).map(|byte| Address::of_object([byte; 32])).find(|to| shard.contains(to))
+    };
     let mut pruner = Pruner::new(here);
     let mut sizes: Vec<BTreeMap<Column, (usize, usize)>> = Vec::new();
     for round in 0..60 {
         lab.submit(0, &pay(&a, round, far.address, 1));
-        lab.submit(1, &pay(&b, round, stray(if round % 2 == 0 { here } else { there }).unwrap(), 1));
+        lab.submit(
+            1,
+            &pay(&b, round, stray(if round % 2 == 0 { here } else { there }).unwrap(), 1),
+        );
         lab.submit(3, &pay(&far, round, a.address, 1));
         lab.operate(2, round, &add(keys::public_key(4, 0), built_in(here), round, COUNT, 1));
         // Each replica locks another payment, so that none is certified.
@@ -299,7 +331,10 @@ fn under_steady_traffic_only_the_history_grows() {
     for column in Column::ALL.iter().filter(|column| **column != Column::HistoryNode) {
         let (early, late) = (most(20..36, column), most(44..60, column));
         // One row an epoch would be 24 more.
-        assert!(late.0 <= early.0 + 4 && late.1 <= early.1 + early.1 / 8, "{column:?}: {early:?}, and then {late:?}");
+        assert!(
+            late.0 <= early.0 + 4 && late.1 <= early.1 + early.1 / 8,
+            "{column:?}: {early:?}, and then {late:?}"
+        );
     }
     for column in [
         Column::Void,
@@ -313,6 +348,9 @@ fn under_steady_traffic_only_the_history_grows() {
         assert!(most(44..60, &column).0 > 0, "{column:?}");
     }
     let nodes = sizes[59][&Column::HistoryNode];
-    assert!(nodes.0 as u64 <= 2 * lab.replica(0).decided().0 && nodes.1 == 41 * nodes.0, "{nodes:?}");
+    assert!(
+        nodes.0 as u64 <= 2 * lab.replica(0).decided().0 && nodes.1 == 41 * nodes.0,
+        "{nodes:?}"
+    );
     assert_eq!(*lab.replica(0).voting(), Voting::Yes);
 }

@@ -1,4 +1,5 @@
-//! The last cut against exports that are forged, incomplete or forked. `seeds.rs` restarts whole networks.
+//! The last cut against exports that are forged, incomplete or forked. `seeds.rs` restarts whole
+//! networks.
 
 use smt_restart::{Choices, Export, Inputs, LastCut, RECENT_CREDIT_BYTES, RestartError};
 use smt_sim::Options;
@@ -11,12 +12,19 @@ use std::sync::Arc;
 
 type Exports = Vec<(String, Export)>;
 
-/// The exports of three shards of three after a short run. All seeds use the same keys, so two runs are two sides of a fork.
+/// The exports of three shards of three after a short run. All seeds use the same keys, so two runs
+/// are two sides of a fork.
 fn stopped(seed: u64) -> (Arc<Shape>, Exports) {
-    let mut world = World::new(seed, Options { seconds: 3, level: Some(1), seats: Some(false), ..Options::default() });
+    let mut world = World::new(
+        seed,
+        Options { seconds: 3, level: Some(1), seats: Some(false), ..Options::default() },
+    );
     world.run().unwrap();
     let export = |(node, store): (_, &smt_sim::store::Store)| {
-        (format!("{seed}-{node}"), Export::read(store, &world.shape.network, node, RECENT_CREDIT_BYTES).unwrap())
+        (
+            format!("{seed}-{node}"),
+            Export::read(store, &world.shape.network, node, RECENT_CREDIT_BYTES).unwrap(),
+        )
     };
     (world.shape.clone(), world.stores().map(export).collect())
 }
@@ -24,7 +32,14 @@ fn stopped(seed: u64) -> (Arc<Shape>, Exports) {
 fn execute(shape: &Shape, exports: &Exports, choices: &Choices) -> Result<LastCut, RestartError> {
     let (genesis, network) = (&shape.genesis, &*shape.network);
     LastCut::execute(
-        Inputs { genesis, genesis_hash: Digest::ZERO, network, exports, receipts: &[], checker: &StandInChecker },
+        Inputs {
+            genesis,
+            genesis_hash: Digest::ZERO,
+            network,
+            exports,
+            receipts: &[],
+            checker: &StandInChecker,
+        },
         choices,
     )
 }
@@ -38,14 +53,20 @@ fn newest(shape: &Shape, exports: &Exports) -> Choices {
             .filter(|header| header.shard == shard)
             .max_by_key(|header| header.epoch)
     };
-    Choices { headers: shape.shards.iter().map(|shard| of(*shard).unwrap().digest()).collect(), ..Choices::default() }
+    Choices {
+        headers: shape.shards.iter().map(|shard| of(*shard).unwrap().digest()).collect(),
+        ..Choices::default()
+    }
 }
 
 #[test]
 fn the_result_depends_neither_on_the_order_of_the_exports_nor_on_copies() {
     let (shape, exports) = stopped(3);
     let genesis = |exports: &Exports| {
-        shape.successor(&execute(&shape, exports, &newest(&shape, exports)).unwrap(), 2, 4).unwrap().genesis
+        shape
+            .successor(&execute(&shape, exports, &newest(&shape, exports)).unwrap(), 2, 4)
+            .unwrap()
+            .genesis
     };
     let mixed = exports.iter().rev().chain(&exports[..2]).cloned().collect();
     assert_eq!(genesis(&exports), genesis(&mixed));
@@ -67,14 +88,21 @@ fn a_forged_export_is_refused_by_its_name() {
             .filter(|(_, export)| export.node.shard == shape.shards[1])
             .for_each(|(_, export)| forge(export));
         let error = execute(&shape, &forged, &newest(&shape, &forged)).unwrap_err();
-        assert!(matches!(&error, RestartError::Export { name, .. } if name.starts_with("3-1/")), "{error}");
+        assert!(
+            matches!(&error, RestartError::Export { name, .. } if name.starts_with("3-1/")),
+            "{error}"
+        );
     }
 }
 
 #[test]
 fn a_missing_shard_and_a_header_without_signatures_need_the_operators() {
     let (shape, exports) = stopped(3);
-    let others: Exports = exports.iter().filter(|(_, export)| export.node.shard != shape.shards[2]).cloned().collect();
+    let others: Exports = exports
+        .iter()
+        .filter(|(_, export)| export.node.shard != shape.shards[2])
+        .cloned()
+        .collect();
     assert!(
         matches!(execute(&shape, &others, &Choices::default()), Err(RestartError::NoExport(shard)) if shard == shape.shards[2])
     );
@@ -95,11 +123,16 @@ fn a_store_counts_for_its_seat_only_if_it_has_voted_with_the_present_key() {
     let seats = |change: fn(&mut Export)| {
         let mut exports = exports.clone();
         exports[..2].iter_mut().for_each(|(_, export)| change(export));
-        let end = execute(&shape, &exports, &newest(&shape, &exports)).unwrap().report.shards.remove(0);
+        let end =
+            execute(&shape, &exports, &newest(&shape, &exports)).unwrap().report.shards.remove(0);
         (end.seats.len(), end.doubt.is_some())
     };
     assert_eq!(seats(|_| {}), (3, false));
-    assert_eq!(seats(|export| export.report = None), (1, true), "an imported snapshot has no report");
+    assert_eq!(
+        seats(|export| export.report = None),
+        (1, true),
+        "an imported snapshot has no report"
+    );
     assert_eq!(
         seats(|export| export.report.as_mut().unwrap().signature.0[0] ^= 1),
         (1, true),
@@ -110,7 +143,8 @@ fn a_store_counts_for_its_seat_only_if_it_has_voted_with_the_present_key() {
 #[test]
 fn after_a_fork_the_operators_choose_a_side_and_settle_the_difference() {
     let ((shape, mut exports), (_, other_side)) = (stopped(3), stopped(7));
-    let forked: Exports = other_side.into_iter().filter(|(_, export)| export.node.shard == shape.shards[0]).collect();
+    let forked: Exports =
+        other_side.into_iter().filter(|(_, export)| export.node.shard == shape.shards[0]).collect();
     let mut choices = newest(&shape, &exports);
     exports.extend(forked.clone());
     let error = execute(&shape, &exports, &Choices::default()).unwrap_err().to_string();
@@ -127,21 +161,30 @@ fn after_a_fork_the_operators_choose_a_side_and_settle_the_difference() {
     assert!(matches!(execute(&shape, &exports, &choices), Err(RestartError::Unsettled { .. })));
 
     let unsettled =
-        execute(&shape, &exports, &Choices { is_copy: true, adjustments: None, ..choices.clone() }).unwrap();
-    let (mut left, mut adjustments) = (i64::try_from(missing).unwrap(), std::collections::BTreeMap::new());
-    for (address, account) in shape.successor(&unsettled, 1, 3).unwrap().starts.iter().flat_map(|start| &start.accounts)
+        execute(&shape, &exports, &Choices { is_copy: true, adjustments: None, ..choices.clone() })
+            .unwrap();
+    let (mut left, mut adjustments) =
+        (i64::try_from(missing).unwrap(), std::collections::BTreeMap::new());
+    for (address, account) in
+        shape.successor(&unsettled, 1, 3).unwrap().starts.iter().flat_map(|start| &start.accounts)
     {
-        let share = if address.is_object() { 0 } else { left.max(-i64::try_from(account.balance.0).unwrap()) };
+        let share = if address.is_object() {
+            0
+        } else {
+            left.max(-i64::try_from(account.balance.0).unwrap())
+        };
         adjustments.insert(*address, share);
         left -= share;
     }
-    let cut = execute(&shape, &exports, &Choices { adjustments: Some(adjustments), ..choices }).unwrap();
+    let cut =
+        execute(&shape, &exports, &Choices { adjustments: Some(adjustments), ..choices }).unwrap();
     let next = shape.successor(&cut, 1, 3).unwrap();
     assert_eq!(next.network.supply, shape.network.supply);
     assert!(next.genesis.predecessor.unwrap().last_headers[0].is_forked);
 }
 
-/// Exports come from other operators. Whatever one of them sends, the restart either refuses it or keeps the supply.
+/// Exports come from other operators. Whatever one of them sends, the restart either refuses it or
+/// keeps the supply.
 #[test]
 fn a_damaged_export_causes_no_panic_and_makes_no_money() {
     let (shape, exports) = stopped(3);

@@ -1,4 +1,5 @@
-//! Credits that pass through other shards. Districts have three shards here, and replicas reach only their partners.
+//! Credits that pass through other shards. Districts have three shards here, and replicas reach
+//! only their partners.
 
 mod backlog;
 
@@ -34,7 +35,11 @@ fn shrunk(level: u8) -> Trial {
 /// The payments that a replica has reported as credited, in order.
 fn credited(lab: &Lab, node: usize) -> Vec<PaymentId> {
     let of_node = lab.events.iter().filter(|(at, _)| *at == node);
-    of_node.filter_map(|(_, event)| if let Event::Credited { id, .. } = event { Some(*id) } else { None }).collect()
+    of_node
+        .filter_map(
+            |(_, event)| if let Event::Credited { id, .. } = event { Some(*id) } else { None },
+        )
+        .collect()
 }
 
 /// The first owner of shard number `start` pays the second owner of shard number `home`.
@@ -54,10 +59,14 @@ fn a_dead_relay_delays_only_the_credits_whose_route_it_lies_on() {
     const DEAD: usize = 12;
     let mut trial = shrunk(3);
     let (shards, routes) = (trial.lab.shape.shards.clone(), PlainRoutes::of(&trial.lab.shape));
-    assert_eq!(routes.route(shards[0], shards[13]), [0, BEFORE, DEAD, 13].map(|number| shards[number]));
+    assert_eq!(
+        routes.route(shards[0], shards[13]),
+        [0, BEFORE, DEAD, 13].map(|number| shards[number])
+    );
     (3 * DEAD..3 * DEAD + 3).for_each(|node| trial.lab.stop(node));
     let pairs = (0..27).flat_map(|start| (0..27).map(move |home| (start, home)));
-    let pairs: Vec<(usize, usize)> = pairs.filter(|(start, home)| start != home && *start != DEAD).collect();
+    let pairs: Vec<(usize, usize)> =
+        pairs.filter(|(start, home)| start != home && *start != DEAD).collect();
     let mut paid: BTreeMap<(usize, usize), Vec<PaymentId>> = BTreeMap::new();
     // The second round finds a backlog for the dead shard in the one before it.
     for _ in 0..2 {
@@ -66,11 +75,18 @@ fn a_dead_relay_delays_only_the_credits_whose_route_it_lies_on() {
             paid.entry((start, home)).or_default().push(pay_across(&mut trial, start, home));
         }
         trial.lab.live(5 * SECOND, |_| true);
-        assert!(trial.lab.replica(3 * BEFORE).decided().0 >= epoch.0 + 4, "the shard before the dead one cuts on");
-        let arrived: BTreeSet<PaymentId> = (0..27).flat_map(|home| credited(&trial.lab, 3 * home)).collect();
+        assert!(
+            trial.lab.replica(3 * BEFORE).decided().0 >= epoch.0 + 4,
+            "the shard before the dead one cuts on"
+        );
+        let arrived: BTreeSet<PaymentId> =
+            (0..27).flat_map(|home| credited(&trial.lab, 3 * home)).collect();
         for (&(start, home), ids) in &paid {
             let route = routes.route(shards[start], shards[home]);
-            assert!(ids.iter().all(|id| arrived.contains(id) != route.contains(&shards[DEAD])), "{route:?}");
+            assert!(
+                ids.iter().all(|id| arrived.contains(id) != route.contains(&shards[DEAD])),
+                "{route:?}"
+            );
         }
     }
 
@@ -78,7 +94,8 @@ fn a_dead_relay_delays_only_the_credits_whose_route_it_lies_on() {
     trial.settle(0).unwrap();
     for node in 0..81 {
         let arrived = credited(&trial.lab, node);
-        let flows: Vec<_> = paid.iter().filter(|((_, home), _)| *home == node / 3).map(|(_, ids)| ids).collect();
+        let flows: Vec<_> =
+            paid.iter().filter(|((_, home), _)| *home == node / 3).map(|(_, ids)| ids).collect();
         assert_eq!(arrived.len(), 2 * flows.len(), "replica {node}");
         for ids in flows {
             assert!(arrived.iter().filter(|id| ids.contains(id)).eq(ids), "replica {node}");
@@ -86,7 +103,8 @@ fn a_dead_relay_delays_only_the_credits_whose_route_it_lies_on() {
     }
 }
 
-/// The keys of shard 0.0 sign one credit. Shards are given by their numbers: 0 to 2 form the first district, and 3 is 1.0.
+/// The keys of shard 0.0 sign one credit. Shards are given by their numbers: 0 to 2 form the first
+/// district, and 3 is 1.0.
 #[test]
 fn a_credit_off_its_route_is_refused() {
     let mut start = Lab::of(&shape_along(2, 3, Limits::DEVELOPMENT, SHRUNK));
@@ -107,21 +125,29 @@ fn a_credit_off_its_route_is_refused() {
         let mut lab = start.copy();
         let (source, payee_node) = (lab.shape.shards[0], 3 * payee);
         let [payer, payee] = [lab.owner(3 * payer, 0).address, lab.owner(payee_node, 1).address];
-        let parcels = Parcel::pack(Channel::default(), [forge::credit(payer, 0, [1; 32], payee, 5)]).unwrap();
+        let parcels =
+            Parcel::pack(Channel::default(), [forge::credit(payer, 0, [1; 32], payee, 5)]).unwrap();
         let bundle = forge::bundle(&lab, Epoch(1), lab.shape.shards[destination], parcels);
         let nodes = 3 * destination..3 * destination + 3;
-        nodes.clone().for_each(|node| lab.hand(0, node, Message::Credits(Box::new(bundle.clone()))));
+        nodes
+            .clone()
+            .for_each(|node| lab.hand(0, node, Message::Credits(Box::new(bundle.clone()))));
         lab.live(3_200_000, |_| true);
         for node in nodes {
             let (replica, rows) = (lab.replica(node), lab.places[node].store.len(Column::Inbox));
-            assert_eq!((replica.ledger().cursor(source).count, rows), (is_taken.into(), is_taken.into()), "{why}");
+            assert_eq!(
+                (replica.ledger().cursor(source).count, rows),
+                (is_taken.into(), is_taken.into()),
+                "{why}"
+            );
             assert!(replica.decided() >= Epoch(3), "{why}");
         }
         assert_eq!(credited(&lab, payee_node).len(), usize::from(is_taken), "{why}");
     }
 }
 
-/// Among nine shards, the number of the one that passes credits from the first shard on to the fifth, and its first replica.
+/// Among nine shards, the number of the one that passes credits from the first shard on to the
+/// fifth, and its first replica.
 const RELAY: usize = 3;
 const RELAY_NODE: usize = 3 * RELAY;
 
@@ -133,7 +159,8 @@ fn rows(store: &Store, column: Column) -> Vec<(&[u8], &[u8])> {
 fn pruning_at_a_relay_leaves_only_the_newest_headers_of_its_channels() {
     let mut trial = shrunk(2);
     let shards = trial.lab.shape.shards.clone();
-    let (here, peers, mut pruner) = (shards[RELAY], [shards[0], shards[4]], Pruner::new(shards[RELAY]));
+    let (here, peers, mut pruner) =
+        (shards[RELAY], [shards[0], shards[4]], Pruner::new(shards[RELAY]));
     let mut headers_left = Vec::new();
     // In the second round, the headers that the first one has spared are old too.
     for _ in 0..2 {
@@ -142,9 +169,12 @@ fn pruning_at_a_relay_leaves_only_the_newest_headers_of_its_channels() {
             trial.lab.live(SECOND, |_| true);
         }
         trial.lab.live(10 * SECOND, |_| true);
-        let (decided, store) = (trial.lab.replica(RELAY_NODE).decided(), &mut trial.lab.places[RELAY_NODE].store);
+        let (decided, store) =
+            (trial.lab.replica(RELAY_NODE).decided(), &mut trial.lab.places[RELAY_NODE].store);
         let newest = |store: &Store| {
-            peers.map(|peer| [links::own_header_for(store, here, peer), stored::linked_header(store, peer)])
+            peers.map(|peer| {
+                [links::own_header_for(store, here, peer), stored::linked_header(store, peer)]
+            })
         };
         let before = newest(store);
         assert!(before.as_flattened().iter().all(Option::is_some));
@@ -155,7 +185,9 @@ fn pruning_at_a_relay_leaves_only_the_newest_headers_of_its_channels() {
         while let writes @ [_, ..] = pruner.next(&*store, &horizon).as_slice() {
             store.write(writes);
         }
-        for column in [Column::Inbox, Column::Outbox, Column::Indexed, Column::Credited, Column::History] {
+        for column in
+            [Column::Inbox, Column::Outbox, Column::Indexed, Column::Credited, Column::History]
+        {
             assert_eq!(store.len(column), 0, "{column:?}");
         }
         assert_eq!(newest(store), before);
@@ -184,22 +216,34 @@ fn a_restart_before_indexing_tells_relayed_credits_from_own_ones() {
         lab.live(5_000, |_| true);
     }
     let store = &mut lab.places[RELAY_NODE].store;
-    assert_eq!([Column::Inbox, Column::Credited, Column::History].map(|column| store.len(column)), [1, 0, 0]);
+    assert_eq!(
+        [Column::Inbox, Column::Credited, Column::History].map(|column| store.len(column)),
+        [1, 0, 0]
+    );
     store.sync();
     lab.restart(RELAY_NODE);
     lab.live(3 * SECOND, |_| true);
 
     let [restarted, mate] = [0, 1].map(|seat| &lab.places[RELAY_NODE + seat].store);
-    for (column, count) in [(Column::Credited, 2), (Column::History, 2), (Column::Indexed, 1), (Column::Unindexed, 0)] {
-        assert_eq!((rows(restarted, column), restarted.len(column)), (rows(mate, column), count), "{column:?}");
+    for (column, count) in
+        [(Column::Credited, 2), (Column::History, 2), (Column::Indexed, 1), (Column::Unindexed, 0)]
+    {
+        assert_eq!(
+            (rows(restarted, column), restarted.len(column)),
+            (rows(mate, column), count),
+            "{column:?}"
+        );
     }
     let own = [ids[1], ids[4]];
     let history = rows(restarted, Column::History).into_iter().map(|(_, row)| {
-        let Ok(HistoryRow::Credit(source, number)) = HistoryRow::from_bytes(row, row.len()) else { panic!("{row:?}") };
+        let Ok(HistoryRow::Credit(source, number)) = HistoryRow::from_bytes(row, row.len()) else {
+            panic!("{row:?}")
+        };
         stored::credit(restarted, source, number).unwrap().payment
     });
     assert_eq!(history.collect::<Vec<_>>(), own);
-    let (_, recorded) = index::contents(restarted, stored::credited(restarted, &own[0]).unwrap()).unwrap();
+    let (_, recorded) =
+        index::contents(restarted, stored::credited(restarted, &own[0]).unwrap()).unwrap();
     assert!(recorded.iter().map(|credit| credit.payment).eq(own));
     trial.settle(0).unwrap();
 }

@@ -1,4 +1,5 @@
-//! The schedules that break naive versions of the protocol, one test each. Those of contested slots are in `unlock.rs`.
+//! The schedules that break naive versions of the protocol, one test each. Those of contested slots
+//! are in `unlock.rs`.
 
 use smt_consensus::ports::Column;
 use smt_consensus::replica::Voting;
@@ -9,7 +10,9 @@ use smt_types::batch::Batch;
 use smt_types::committee::quorum;
 use smt_types::message::Message;
 use smt_types::vote::{Certificate, Vote, VotePart};
-use smt_types::{BatchNumber, Bitmap, Bounded, Canonical, Epoch, PaymentId, ReplicaIndex, SignedPayment, View};
+use smt_types::{
+    BatchNumber, Bitmap, Bounded, Canonical, Epoch, PaymentId, ReplicaIndex, SignedPayment, View,
+};
 
 /// A vote as replica `node` would sign it.
 fn vote_of(node: usize, batch: &Batch, set: &[u16]) -> Vote {
@@ -35,14 +38,16 @@ fn evidence(lab: &Lab) -> Vec<(usize, &'static str, ReplicaIndex)> {
     events.collect()
 }
 
-/// Votes 11, 01, 11: {A, B} and {B, C} certify payment 0, {A, C} certifies both. A replica applies what its own votes
-/// certify, and more when more votes come; its second applied record is the larger set.
+/// Votes 11, 01, 11: {A, B} and {B, C} certify payment 0, {A, C} certifies both. A replica applies
+/// what its own votes certify, and more when more votes come; its second applied record is the
+/// larger set.
 #[test]
 fn different_vote_sets_certify_different_payments() {
     let (mut lab, a, b) = Lab::triad();
     let (p0, p1) = (pay(&a, 0, b.address, 5), pay(&b, 0, a.address, 7));
     let batch = batch_of(&lab, 0, 0, vec![p0.clone(), p1.clone()]);
-    let votes = [vote_of(0, &batch, &[0, 1]), vote_of(1, &batch, &[0]), vote_of(2, &batch, &[0, 1])];
+    let votes =
+        [vote_of(0, &batch, &[0, 1]), vote_of(1, &batch, &[0]), vote_of(2, &batch, &[0, 1])];
     let sets = [(&votes[..2], vec![0]), (&votes[1..], vec![0])];
     for (set, certified) in sets {
         assert_eq!(certificate(set).certified(2, 2).iter().collect::<Vec<_>>(), certified);
@@ -61,8 +66,9 @@ fn different_vote_sets_certify_different_payments() {
     assert_eq!(applied.bits.ones(), 2);
 }
 
-/// b pays on what a is about to pay it. A replica with b's certificate holds it until a's payment is final here: applied
-/// before its funding, a union of honest reports could leave b negative; on money that is not final, a void could.
+/// b pays on what a is about to pay it. A replica with b's certificate holds it until a's payment
+/// is final here: applied before its funding, a union of honest reports could leave b negative; on
+/// money that is not final, a void could.
 #[test]
 fn a_debit_waits_for_its_funding() {
     let mut lab = Lab::new(0);
@@ -77,15 +83,24 @@ fn a_debit_waits_for_its_funding() {
     let certified = certificate(&[vote_of(0, &first, &[0]), vote_of(1, &first, &[0])]);
     lab.hand(0, 2, Message::Batch(Box::new(first.clone()), None));
     lab.hand(0, 2, Message::Certificate(Box::new(certified)));
-    assert_eq!((lab.balance(2, &a.address), lab.balance(2, &b.address)), (300, 400), "applied, not final");
-    let applied =
-        forge::applied(0, first.header.committee, first.header.digest(), Bitmap::from_fn(1, |_| true), Epoch(1));
+    assert_eq!(
+        (lab.balance(2, &a.address), lab.balance(2, &b.address)),
+        (300, 400),
+        "applied, not final"
+    );
+    let applied = forge::applied(
+        0,
+        first.header.committee,
+        first.header.digest(),
+        Bitmap::from_fn(1, |_| true),
+        Epoch(1),
+    );
     lab.hand(0, 2, Message::Applied(Box::new(applied)));
     assert_eq!((lab.balance(2, &b.address), lab.balance(2, &c.address)), (50, 400));
 }
 
-/// A certifies p1 with B's vote and dies, C has locked p2: nobody alive can decide. The slot is void, and stays so when A is
-/// back with its certificate.
+/// A certifies p1 with B's vote and dies, C has locked p2: nobody alive can decide. The slot is
+/// void, and stays so when A is back with its certificate.
 #[test]
 fn a_lost_gateway_with_two_payments_forks_nothing() {
     let (mut lab, payer, other) = Lab::triad();
@@ -94,7 +109,9 @@ fn a_lost_gateway_with_two_payments_forks_nothing() {
     lab.submit(2, &p2);
     lab.pass(2_000);
     lab.part_votes();
-    lab.deliver(|mail| mail.from + mail.to == 1 && matches!(mail.message, Message::Batch(..) | Message::Vote(..)));
+    lab.deliver(|mail| {
+        mail.from + mail.to == 1 && matches!(mail.message, Message::Batch(..) | Message::Vote(..))
+    });
     assert!(lab.stages(0, Stage::Certified).contains(&p1.payment.id()));
     lab.stop(0);
     lab.lose(|mail| mail.from == 0 || mail.to == 0);
@@ -102,7 +119,10 @@ fn a_lost_gateway_with_two_payments_forks_nothing() {
     lab.submit(1, &fine);
     lab.live(6_000_000, |_| true);
     for node in [1, 2] {
-        assert!(!lab.stages(node, Stage::Certified).contains(&p2.payment.id()), "two certificates at one slot");
+        assert!(
+            !lab.stages(node, Stage::Certified).contains(&p2.payment.id()),
+            "two certificates at one slot"
+        );
         assert_eq!(lab.balance(node, &payer.address), 409);
         assert!(lab.replica(node).decided() > Epoch(3), "cuts go on");
     }
@@ -117,8 +137,8 @@ fn a_lost_gateway_with_two_payments_forks_nothing() {
     assert_eq!(evidence(&lab), []);
 }
 
-/// Between shards money moves at the consuming cut, under a certified header of the source, and once: not at
-/// `final`, not again when the credits are repeated, not again after a restart.
+/// Between shards money moves at the consuming cut, under a certified header of the source, and
+/// once: not at `final`, not again when the credits are repeated, not again after a restart.
 #[test]
 fn a_credit_enters_once_and_only_at_the_consuming_cut() {
     let mut lab = Lab::new(1);
@@ -133,7 +153,9 @@ fn a_credit_enters_once_and_only_at_the_consuming_cut() {
     for _ in 0..600 {
         lab.pass(5_000);
         lab.deliver(|mail| !matches!(mail.message, Message::Credits(_)));
-        credits.extend(lab.mail.iter().filter(|mail| matches!(mail.message, Message::Credits(_))).cloned());
+        credits.extend(
+            lab.mail.iter().filter(|mail| matches!(mail.message, Message::Credits(_))).cloned(),
+        );
         lab.deliver(|_| true);
     }
     assert!(!credits.is_empty());
@@ -149,15 +171,24 @@ fn a_credit_enters_once_and_only_at_the_consuming_cut() {
     for node in 3..6 {
         assert_eq!(lab.balance(node, &payee.address), 460);
     }
-    let credits = lab.events.iter().filter(|(node, event)| *node == 5 && matches!(event, Event::Credited { .. }));
+    let credits = lab
+        .events
+        .iter()
+        .filter(|(node, event)| *node == 5 && matches!(event, Event::Credited { .. }));
     assert_eq!(credits.count(), 1);
     for node in &lab.places[3..6] {
-        let rows = [Column::Credited, Column::History, Column::Unindexed].map(|column| node.store.len(column));
-        assert_eq!(rows, [1, 1, 0], "the consuming cut's rows are written, by a replica that was restarted too");
+        let rows = [Column::Credited, Column::History, Column::Unindexed]
+            .map(|column| node.store.len(column));
+        assert_eq!(
+            rows,
+            [1, 1, 0],
+            "the consuming cut's rows are written, by a replica that was restarted too"
+        );
     }
 }
 
-/// Cuts that are valid pair by pair are closed under maximum; cuts that are valid for sums over a triangle are not.
+/// Cuts that are valid pair by pair are closed under maximum; cuts that are valid for sums over a
+/// triangle are not.
 #[test]
 fn pair_counts_are_closed_under_maximum_and_sums_are_not() {
     // Two senders into one receiver; the sum rule: received in all ≤ sent in all.
@@ -173,7 +204,8 @@ fn pair_counts_are_closed_under_maximum_and_sums_are_not() {
     }
 }
 
-/// A vote is a record with its bitmap: after a restart the same bytes go out, though the replica would judge otherwise.
+/// A vote is a record with its bitmap: after a restart the same bytes go out, though the replica
+/// would judge otherwise.
 #[test]
 fn a_restarted_voter_repeats_its_bitmap() {
     let (mut lab, a, b) = Lab::triad();
@@ -183,7 +215,9 @@ fn a_restarted_voter_repeats_its_bitmap() {
     lab.hand(0, 1, Message::Batch(Box::new(batch.clone()), None));
     let sent = |lab: &mut Lab| {
         let found = lab.mail.iter().find_map(|mail| match &mail.message {
-            Message::Vote(vote, _) if mail.from == 1 && vote.number == BatchNumber(0) => Some(vote.to_bytes()),
+            Message::Vote(vote, _) if mail.from == 1 && vote.number == BatchNumber(0) => {
+                Some(vote.to_bytes())
+            }
             _ => None,
         });
         lab.lose(|_| true);
@@ -195,7 +229,10 @@ fn a_restarted_voter_repeats_its_bitmap() {
     lab.hand(
         0,
         1,
-        Message::Certificate(Box::new(certificate(&[vote_of(0, &second, &[0]), vote_of(2, &second, &[0])]))),
+        Message::Certificate(Box::new(certificate(&[
+            vote_of(0, &second, &[0]),
+            vote_of(2, &second, &[0]),
+        ]))),
     );
     assert_eq!(lab.balance(1, &a.address), 395);
     lab.lose(|_| true);
@@ -223,8 +260,8 @@ fn a_replica_that_lost_its_store_does_not_vote() {
     assert_eq!(evidence(&lab), []);
 }
 
-/// n = 3 and one replica that votes for two payments at one slot: two certificates. Nobody panics, the evidence names
-/// it, and everybody else's payments go on.
+/// n = 3 and one replica that votes for two payments at one slot: two certificates. Nobody panics,
+/// the evidence names it, and everybody else's payments go on.
 #[test]
 fn two_certificates_are_evidence_and_no_panic() {
     let (mut lab, payer, other) = Lab::triad();
@@ -244,7 +281,8 @@ fn two_certificates_are_evidence_and_no_panic() {
     for (node, mine, others) in [(0, &first, &second), (1, &second, &first)] {
         for certificate in [mine, others] {
             let own = ReplicaIndex(node as u8);
-            let parts: Vec<VotePart> = certificate.votes.iter().filter(|part| part.replica != own).cloned().collect();
+            let parts: Vec<VotePart> =
+                certificate.votes.iter().filter(|part| part.replica != own).cloned().collect();
             let message = Certificate { votes: Bounded::truncated(parts), ..certificate.clone() };
             lab.hand(2, node, Message::Certificate(Box::new(message)));
         }
@@ -252,14 +290,17 @@ fn two_certificates_are_evidence_and_no_panic() {
     lab.deliver(|_| true);
     let found = evidence(&lab);
     assert!(
-        found.iter().all(|(_, kind, replica)| *kind == "two_acceptances" && *replica == ReplicaIndex(2)),
+        found
+            .iter()
+            .all(|(_, kind, replica)| *kind == "two_acceptances" && *replica == ReplicaIndex(2)),
         "{found:?}"
     );
     let fine = pay(&other, 0, payer.address, 9);
     lab.submit(0, &fine);
     lab.live(3_000_000, |_| true);
     assert!(lab.stages(0, Stage::Final).contains(&fine.payment.id()));
-    // Each has applied another payment at that slot: a union of both is not signed, the cuts stop and say so.
+    // Each has applied another payment at that slot: a union of both is not signed, the cuts stop
+    // and say so.
     assert!(lab.events.iter().any(|(_, event)| matches!(event, Event::Forked(_))));
 }
 
@@ -276,11 +317,15 @@ fn quorum_facts() {
 /// Invariant 8: majorities of majorities fork with one liar among nine; the flat quorum does not.
 #[test]
 fn recursive_majorities_fork_with_one_liar() {
-    // Honest replicas of three triads say x (true) or y; the third of triad 0 is the liar and says whatever is asked.
+    // Honest replicas of three triads say x (true) or y; the third of triad 0 is the liar and says
+    // whatever is asked.
     let honest = [[Some(true), Some(false), None], [Some(true); 3], [Some(false); 3]];
     let says = |wanted: bool| honest.map(|triad| triad.map(|vote| vote.unwrap_or(wanted)));
     let recursive = |votes: [[bool; 3]; 3], wanted: bool| {
-        let triads = votes.iter().filter(|triad| triad.iter().filter(|vote| **vote == wanted).count() >= 2).count();
+        let triads = votes
+            .iter()
+            .filter(|triad| triad.iter().filter(|vote| **vote == wanted).count() >= 2)
+            .count();
         triads >= 2
     };
     let flat = |votes: [[bool; 3]; 3], wanted: bool| {
@@ -290,8 +335,8 @@ fn recursive_majorities_fork_with_one_liar() {
     assert!(!flat(says(true), true) && !flat(says(false), false));
 }
 
-/// Bit 1 of a batch is applied after a cut has taken bit 0: it joins a later cut, and the second applied
-/// record of the batch is evidence against nobody.
+/// Bit 1 of a batch is applied after a cut has taken bit 0: it joins a later cut, and the second
+/// applied record of the batch is evidence against nobody.
 #[test]
 fn a_late_bit_of_a_cut_batch_joins_a_later_cut() {
     let (mut lab, a, b) = Lab::triad();
@@ -309,13 +354,18 @@ fn a_late_bit_of_a_cut_batch_joins_a_later_cut() {
     lab.submit(1, &p0);
     lab.live(4_000_000, |mail| mail.to != 0 && mail.from != 0);
     for payment in [&p0, &missing, &p1] {
-        assert!(lab.stages(1, Stage::Snapshotted).contains(&payment.payment.id()), "seq {}", payment.payment.seq);
+        assert!(
+            lab.stages(1, Stage::Snapshotted).contains(&payment.payment.id()),
+            "seq {}",
+            payment.payment.seq
+        );
     }
     assert_eq!(evidence(&lab), []);
 }
 
-/// A gateway dies before it can tell what its two voters have applied. They are a quorum: from the cut that holds the payment on each
-/// of them has its receipt, without waiting for the timer of the lock.
+/// A gateway dies before it can tell what its two voters have applied. They are a quorum: from the
+/// cut that holds the payment on each of them has its receipt, without waiting for the timer of the
+/// lock.
 #[test]
 fn a_cut_leaves_no_receipt_lacking() {
     let (mut lab, payer, payee) = Lab::triad();
@@ -340,20 +390,34 @@ fn a_cut_leaves_no_receipt_lacking() {
     let is_alive = |mail: &Mail| mail.from != 0 && mail.to != 0;
     lab.lose(|mail| !is_alive(mail));
     for node in [1, 2] {
-        assert_eq!(lab.stages(node, Stage::Final), [], "nobody has a quorum of applied records yet");
+        assert_eq!(
+            lab.stages(node, Stage::Final),
+            [],
+            "nobody has a quorum of applied records yet"
+        );
     }
-    while ![1, 2].iter().all(|node| lab.stages(*node, Stage::Snapshotted).contains(&payment.payment.id())) {
+    while ![1, 2]
+        .iter()
+        .all(|node| lab.stages(*node, Stage::Snapshotted).contains(&payment.payment.id()))
+    {
         lab.live(5_000, is_alive);
-        assert!(lab.now < from + 700_000, "the cut comes before the timer of the lock, or this test shows nothing");
+        assert!(
+            lab.now < from + 700_000,
+            "the cut comes before the timer of the lock, or this test shows nothing"
+        );
     }
     lab.deliver(is_alive);
     for node in [1, 2] {
-        assert_eq!(lab.stages(node, Stage::Final), [payment.payment.id()], "replica {node} can show that it is final");
+        assert_eq!(
+            lab.stages(node, Stage::Final),
+            [payment.payment.id()],
+            "replica {node} can show that it is final"
+        );
     }
 }
 
-/// What an honest replica may sign: two phases of one view, a smaller applied set before a larger one, the
-/// same report twice. None of it is evidence.
+/// What an honest replica may sign: two phases of one view, a smaller applied set before a larger
+/// one, the same report twice. None of it is evidence.
 #[test]
 fn honest_records_are_no_evidence() {
     let (mut lab, a, b) = Lab::triad();
@@ -376,7 +440,8 @@ fn honest_records_are_no_evidence() {
     assert_eq!(lab.balance(0, &b.address), 400 + 5 * 11);
 }
 
-/// All replicas of a shard stop at once, in the middle of everything, and come back: nobody waits for anybody for ever.
+/// All replicas of a shard stop at once, in the middle of everything, and come back: nobody waits
+/// for anybody for ever.
 #[test]
 fn a_whole_shard_comes_back() {
     let (mut lab, a, b) = Lab::triad();
@@ -399,8 +464,9 @@ fn a_whole_shard_comes_back() {
     assert_eq!(evidence(&lab), []);
 }
 
-/// Two of three stop in the middle of a cut, one stays alone for long, one comes back and the third never does: the two meet
-/// in a view and the shard goes on. (Views that a lone replica walks through by itself would never be met again.)
+/// Two of three stop in the middle of a cut, one stays alone for long, one comes back and the third
+/// never does: the two meet in a view and the shard goes on. (Views that a lone replica walks
+/// through by itself would never be met again.)
 #[test]
 fn views_meet_after_one_replica_was_alone() {
     let (mut lab, a, b) = Lab::triad();
@@ -416,7 +482,11 @@ fn views_meet_after_one_replica_was_alone() {
     lab.start(0);
     lab.live(10_000_000, |mail| mail.to != 2 && mail.from != 2);
     for node in [0, 1] {
-        assert!(lab.replica(node).decided().0 >= stuck.0 + 3, "node {node}: {:?}", lab.replica(node).decided());
+        assert!(
+            lab.replica(node).decided().0 >= stuck.0 + 3,
+            "node {node}: {:?}",
+            lab.replica(node).decided()
+        );
         assert_eq!(*lab.replica(node).voting(), Voting::Yes);
     }
     lab.submit(1, &pay(&a, 1, b.address, 5));
@@ -425,8 +495,8 @@ fn views_meet_after_one_replica_was_alone() {
     assert_eq!(evidence(&lab), []);
 }
 
-/// A header of epoch 0 is fixed by genesis and signed by nobody. One that somebody sends, with credits of its own invention
-/// and no signature, is refused at the gate, alone and with credits.
+/// A header of epoch 0 is fixed by genesis and signed by nobody. One that somebody sends, with
+/// credits of its own invention and no signature, is refused at the gate, alone and with credits.
 #[test]
 fn a_header_of_epoch_zero_credits_nothing() {
     use smt_types::credit::{Channel, CreditBundle, Stretch};
@@ -437,7 +507,11 @@ fn a_header_of_epoch_zero_credits_nothing() {
     let credit = forge::credit(payer.address, 0, [7; 32], payee.address, 1_000_000);
     let parcels = Stretch(Bounded::truncated(forge::one_by_one(&[credit])));
     let sent = parcels.0[0].after();
-    let changes = LinkChanges(Bounded::truncated(vec![LinkChange { peer: here, sent, received: Channel::default() }]));
+    let changes = LinkChanges(Bounded::truncated(vec![LinkChange {
+        peer: here,
+        sent,
+        received: Channel::default(),
+    }]));
     let genesis = &lab.shape.network.genesis_headers[source.index() as usize];
     let header = smt_types::SnapshotHeader { links: changes.digest(), ..genesis.clone() };
     let header = CertifiedHeader { header, changes, signatures: Bounded::default() };
@@ -478,8 +552,8 @@ fn a_store_lost_long_ago_is_noticed() {
     assert!(matches!(lab.replica(2).voting(), Voting::No(_)), "{:?}", lab.replica(2).voting());
 }
 
-/// A replica stops at every point while the rows of a large cut are written: the payments stay findable all the time, the next
-/// start takes up what is owed, and in the end each row is there.
+/// A replica stops at every point while the rows of a large cut are written: the payments stay
+/// findable all the time, the next start takes up what is owed, and in the end each row is there.
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn a_crash_while_a_cut_is_indexed_loses_no_row() {
@@ -495,7 +569,10 @@ fn a_crash_while_a_cut_is_indexed_loses_no_row() {
         }
         let found = |lab: &Lab| {
             let replica = lab.replica(0);
-            payments.iter().filter(|p| replica.joined(&lab.places[0].store, &p.payment.id()).is_some()).count()
+            payments
+                .iter()
+                .filter(|p| replica.joined(&lab.places[0].store, &p.payment.id()).is_some())
+                .count()
         };
         let decided = (0..4_000).any(|_| {
             lab.pass(500);
@@ -509,14 +586,19 @@ fn a_crash_while_a_cut_is_indexed_loses_no_row() {
             assert_eq!(found(&lab), payments.len());
         }
         lab.restart(0);
-        let (owed, rows) = (lab.places[0].store.len(Column::Unindexed), lab.places[0].store.len(Column::Payment));
+        let (owed, rows) =
+            (lab.places[0].store.len(Column::Unindexed), lab.places[0].store.len(Column::Payment));
         in_the_middle += usize::from(owed == 1 && rows > 0 && rows < payments.len());
         assert_eq!(found(&lab), payments.len(), "after {ticks} ticks and a restart");
         lab.live(2_000_000, |_| true);
         for node in &lab.places {
             assert_eq!(node.store.len(Column::Unindexed), 0);
             assert_eq!(node.store.len(Column::Payment), payments.len());
-            assert_eq!(node.store.len(Column::History), 2 * payments.len(), "one row for the payer, one for the payee");
+            assert_eq!(
+                node.store.len(Column::History),
+                2 * payments.len(),
+                "one row for the payer, one for the payee"
+            );
         }
         assert_eq!(lab.replica(0).indexed(), lab.replica(0).decided());
     }
@@ -537,12 +619,14 @@ fn lab_of_small_slices() -> Lab {
     lab
 }
 
-/// One replica or all of them stop at any point while they execute a decided cut. They find it undone, and execute it
-/// again.
+/// One replica or all of them stop at any point while they execute a decided cut. They find it
+/// undone, and execute it again.
 #[test]
 fn a_crash_while_a_cut_is_executed_changes_nothing() {
     let mut in_the_middle = 0;
-    for (stopped, us) in [1, 3].into_iter().flat_map(|stopped| (0..24_000).step_by(3_000).map(move |us| (stopped, us)))
+    for (stopped, us) in [1, 3]
+        .into_iter()
+        .flat_map(|stopped| (0..24_000).step_by(3_000).map(move |us| (stopped, us)))
     {
         let mut lab = lab_of_small_slices();
         let has_begun = (0..4_000).any(|_| {
@@ -561,15 +645,19 @@ fn a_crash_while_a_cut_is_executed_changes_nothing() {
         for node in 0..3 {
             assert_eq!(*lab.replica(node).voting(), Voting::Yes);
             let paid = lab.replica(node).ledger().cut_account(&lab.owner(0, 8).address);
-            assert_eq!(paid.map(|account| account.balance.0), Some(440), "{stopped} stopped after {us} us");
+            assert_eq!(
+                paid.map(|account| account.balance.0),
+                Some(440),
+                "{stopped} stopped after {us} us"
+            );
         }
         assert_eq!(evidence(&lab), []);
     }
     assert!(in_the_middle > 8, "no stop came between two slices");
 }
 
-/// An epoch begins while the last cut is still being executed. Its reports come right after, and not when the next epoch
-/// begins.
+/// An epoch begins while the last cut is still being executed. Its reports come right after, and
+/// not when the next epoch begins.
 #[test]
 fn a_cut_that_is_executed_late_costs_no_epoch() {
     let mut lab = lab_of_small_slices();
@@ -582,7 +670,8 @@ fn a_cut_that_is_executed_late_costs_no_epoch() {
     assert!((0..3).all(|node| lab.replica(node).decided() == Epoch(2)));
 }
 
-/// Time spent behind queued payments does not count. Without them a payment is given up, and its client hears of it.
+/// Time spent behind queued payments does not count. Without them a payment is given up, and its
+/// client hears of it.
 #[test]
 fn a_payment_in_line_outlasts_those_before_it() {
     let (mut lab, a, b) = Lab::triad();
@@ -599,7 +688,9 @@ fn a_payment_in_line_outlasts_those_before_it() {
         lab.lose(|_| true);
     }
     let given_up = lab.events.iter().filter_map(|(_, event)| match event {
-        Event::GaveUp { payment, reject: Reject::Expired { .. }, .. } => Some(payment.as_ref().clone()),
+        Event::GaveUp { payment, reject: Reject::Expired { .. }, .. } => {
+            Some(payment.as_ref().clone())
+        }
         _ => None,
     });
     assert_eq!(given_up.collect::<Vec<_>>(), [orphan]);

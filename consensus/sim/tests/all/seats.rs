@@ -1,4 +1,5 @@
-//! Seats get new keys, and shards new rules. `smt-sim closing` searches further, and `smt-sim --seats` runs seeds.
+//! Seats get new keys, and shards new rules. `smt-sim closing` searches further, and
+//! `smt-sim --seats` runs seeds.
 
 use crate::closings::{self, approved, is_for};
 
@@ -16,8 +17,8 @@ use smt_types::header::{CertifiedHeader, LinkChanges};
 use smt_types::message::Message;
 use smt_types::report::Report;
 use smt_types::{
-    Bounded, CutValue, Digest, Epoch, HandOver, Reconfiguration, ReplicaIndex, Rules, Signature, Signer,
-    SnapshotHeader, View,
+    Bounded, CutValue, Digest, Epoch, HandOver, Reconfiguration, ReplicaIndex, Rules, Signature,
+    Signer, SnapshotHeader, View,
 };
 
 /// Whether the committee of a replica has these keys in a seat.
@@ -37,7 +38,8 @@ fn goes_on_without(trial: &mut Trial, gone: usize, node: usize, changes: u64) {
     trial.settle(changes).unwrap();
 }
 
-// --- approvals ----------------------------------------------------------------------------------------------------
+// ---
+// approvals ----------------------------------------------------------------------------------------------------
 
 #[test]
 fn a_key_that_has_served_never_returns() {
@@ -76,7 +78,8 @@ fn changes_that_are_approved_at_once_are_made_one_after_another() {
     trial.call(0);
     // Of the two for seat 1 only one is made: the other names a key that has gone by then.
     trial.settle(3).unwrap();
-    let seated: Vec<usize> = (one..=two).filter(|node| !trial.lab.replica(*node).me().is_follower()).collect();
+    let seated: Vec<usize> =
+        (one..=two).filter(|node| !trial.lab.replica(*node).me().is_follower()).collect();
     assert!(matches!(seated[..], [_, last] if last == two), "{seated:?}");
     goes_on_without(&mut trial, 0, two, 3);
 }
@@ -95,7 +98,8 @@ fn too_few_approvals_change_nothing() {
     }
 }
 
-// --- replicas that were away --------------------------------------------------------------------------------------
+// --- replicas that were
+// away --------------------------------------------------------------------------------------
 
 #[test]
 fn a_removed_replica_that_returns_follows() {
@@ -106,7 +110,10 @@ fn a_removed_replica_that_returns_follows() {
     trial.settle(1).unwrap();
     for _ in 0..2 {
         let voting = trial.lab.replica(2).voting();
-        assert!(matches!(voting, Voting::No(why) if why.contains("replaced after epoch 2")), "{voting:?}");
+        assert!(
+            matches!(voting, Voting::No(why) if why.contains("replaced after epoch 2")),
+            "{voting:?}"
+        );
         trial.lab.restart(2);
     }
     goes_on_without(&mut trial, 0, new, 1);
@@ -127,10 +134,13 @@ fn a_removed_replica_that_starts_before_the_closing_cut_counts_its_vote_once() {
     let store = &trial.lab.places[2].store;
     let (batch, _, _) = trial.lab.replica(2).joined(store, &payment.payment.id()).unwrap();
     let committee = &trial.lab.shape.network.committees[0];
-    assert!(stored::certificates(store, &batch).iter().all(|votes| votes.is_well_formed(committee, 1)));
+    assert!(
+        stored::certificates(store, &batch).iter().all(|votes| votes.is_well_formed(committee, 1))
+    );
 }
 
-/// Replica 8 misses the closing cut. Two others fall silent right after it, so the next committee can do nothing without it.
+/// Replica 8 misses the closing cut. Two others fall silent right after it, so the next committee
+/// can do nothing without it.
 #[test]
 fn a_replica_that_missed_the_closing_cut_catches_up_when_it_is_needed() {
     for has_hand_over in [false, true] {
@@ -142,22 +152,35 @@ fn a_replica_that_missed_the_closing_cut_catches_up_when_it_is_needed() {
         trial.lab.lose(|_| true);
         trial.lab.restart(8);
         [6, 7].into_iter().for_each(|node| trial.lab.stop(node));
-        assert_eq!((trial.lab.replica(0).decided(), trial.lab.replica(8).decided()), (Epoch(2), Epoch(0)));
+        assert_eq!(
+            (trial.lab.replica(0).decided(), trial.lab.replica(8).decided()),
+            (Epoch(2), Epoch(0))
+        );
         trial.settle(1).unwrap();
     }
 }
 
-// --- old keys -----------------------------------------------------------------------------------------------------
+// --- old
+// keys -----------------------------------------------------------------------------------------------------
 
 fn cut_vote(committee: Digest, value: &CutValue, phase: Phase, keys: u8) -> CutVote {
     let (epoch, value, replica) = (value.epoch, value.digest(), ReplicaIndex(keys));
-    let mut vote = CutVote { committee, epoch, view: View(0), phase, value, replica, signature: Signature([0; 64]) };
+    let mut vote = CutVote {
+        committee,
+        epoch,
+        view: View(0),
+        phase,
+        value,
+        replica,
+        signature: Signature([0; 64]),
+    };
     vote.signature = StandIn::new(u64::from(keys)).sign(&vote.digest());
     vote
 }
 
-/// A thief of the key of seat 2 sends whatever suits him, as soon as he sees what others sign: reports that approve his own next key and suspect
-/// nobody, votes for the proposed value and for another, and a header that keeps the committee.
+/// A thief of the key of seat 2 sends whatever suits him, as soon as he sees what others sign:
+/// reports that approve his own next key and suspect nobody, votes for the proposed value and for
+/// another, and a header that keeps the committee.
 fn steal(trial: &mut Trial, seen: &Message) {
     let (thief, me) = (StandIn::new(2), ReplicaIndex(2));
     let old = trial.lab.shape.network.committees[0].clone();
@@ -165,7 +188,13 @@ fn steal(trial: &mut Trial, seen: &Message) {
     match seen {
         Message::Report(report) => {
             let approvals = Bounded::truncated(vec![trial.lab.places[2].machine.change_to(666)]);
-            let mut own = Report { committee: old.digest(), replica: me, doubt: false, approvals, ..*report.clone() };
+            let mut own = Report {
+                committee: old.digest(),
+                replica: me,
+                doubt: false,
+                approvals,
+                ..*report.clone()
+            };
             own.signature = thief.sign(&own.digest());
             forged.push(Message::Report(Box::new(own)));
         }
@@ -176,7 +205,11 @@ fn steal(trial: &mut Trial, seen: &Message) {
             }
         }
         Message::HeaderSignature(signed) => {
-            let kept = SnapshotHeader { committee: old.element(), next: old.element(), ..signed.header.clone() };
+            let kept = SnapshotHeader {
+                committee: old.element(),
+                next: old.element(),
+                ..signed.header.clone()
+            };
             for header in [kept, signed.header.clone()] {
                 let signature = header.sign(me, &thief);
                 forged.push(Message::HeaderSignature(Box::new(SignedHeader { header, signature })));
@@ -191,7 +224,9 @@ fn steal(trial: &mut Trial, seen: &Message) {
 
 #[test]
 fn a_thief_of_one_key_cannot_keep_the_seat() {
-    for (replicas, from) in [3, 9].into_iter().flat_map(|replicas| [1, 2, 3].map(|from| (replicas, from))) {
+    for (replicas, from) in
+        [3, 9].into_iter().flat_map(|replicas| [1, 2, 3].map(|from| (replicas, from)))
+    {
         let (mut trial, new) = approved(replicas);
         let seat = trial.lab.places[2].id;
         trial.lab.stop(2);
@@ -242,7 +277,11 @@ fn a_thief_and_one_other_of_three_cannot_close() {
 }
 
 /// A header under the keys of genesis of the first shard.
-fn certified_by_old_keys(lab: &Lab, header: SnapshotHeader, changes: LinkChanges) -> CertifiedHeader {
+fn certified_by_old_keys(
+    lab: &Lab,
+    header: SnapshotHeader,
+    changes: LinkChanges,
+) -> CertifiedHeader {
     let old = &lab.shape.network.committees[0];
     let header = SnapshotHeader { committee: old.element(), links: changes.digest(), ..header };
     let sign = |seat: ReplicaIndex| header.sign(seat, &StandIn::new(u64::from(seat.0)));
@@ -260,20 +299,31 @@ fn a_quorum_of_old_keys_decides_nothing_after_the_closing_cut() {
         let closing = stored::decision(&lab.places[0].store, Epoch(2)).unwrap();
         let value = CutValue { epoch: Epoch(3), base: closing.value.digest(), ..closing.value };
         let votes = [1, 2].map(|keys| cut_vote(old.digest(), &value, Phase::Commit, keys));
-        let parts = Bounded::truncated(votes.iter().map(|vote| (vote.replica, vote.signature)).collect());
-        let commits = PhaseCertificate { epoch: Epoch(3), value: value.digest(), votes: parts, ..closing.commits };
+        let parts =
+            Bounded::truncated(votes.iter().map(|vote| (vote.replica, vote.signature)).collect());
+        let commits = PhaseCertificate {
+            epoch: Epoch(3),
+            value: value.digest(),
+            votes: parts,
+            ..closing.commits
+        };
         votes.into_iter().for_each(|vote| lab.hand(2, 0, Message::CutVote(Box::new(vote))));
         lab.hand(2, 0, Message::Decision(Box::new(Decision { value, commits })));
         assert_eq!(lab.replica(0).decided(), Epoch(2));
         if has_changed {
-            // Nor do they stop the shard with a second header, or take it back with another hand-over.
+            // Nor do they stop the shard with a second header, or take it back with another
+            // hand-over.
             let own = stored::own_header(&lab.places[0].store, Epoch(2)).unwrap();
             for epoch in [1, 2, 3].map(Epoch) {
-                let header = SnapshotHeader { epoch, state: Digest([0xee; 32]), ..own.header.clone() };
+                let header =
+                    SnapshotHeader { epoch, state: Digest([0xee; 32]), ..own.header.clone() };
                 let forged = certified_by_old_keys(lab, header, own.changes.clone());
                 let members = Bounded::truncated(lab.replica(0).committee().members().to_vec());
-                let hand_over =
-                    HandOver { header: forged.header.clone(), signatures: forged.signatures.clone(), members };
+                let hand_over = HandOver {
+                    header: forged.header.clone(),
+                    signatures: forged.signatures.clone(),
+                    members,
+                };
                 assert!(lab.is_refused(2, 0, Message::HandOver(Box::new(hand_over))));
                 lab.hand(2, 0, Message::Header(Box::new(forged)));
             }
@@ -300,9 +350,13 @@ fn a_quorum_of_old_keys_pays_no_credits() {
         let parcel = Parcel::new(link.sent, vec![credit]).unwrap();
         link.sent = parcel.after();
         let old = lab.shape.network.committees[0].element();
-        for (epoch, from) in [1, 2, 3].into_iter().flat_map(|epoch| bringers.iter().map(move |from| (epoch, *from))) {
-            let header = SnapshotHeader { epoch: Epoch(epoch), next: old, ..closing.header.clone() };
-            let header = certified_by_old_keys(lab, header, LinkChanges(Bounded::truncated(vec![link])));
+        for (epoch, from) in
+            [1, 2, 3].into_iter().flat_map(|epoch| bringers.iter().map(move |from| (epoch, *from)))
+        {
+            let header =
+                SnapshotHeader { epoch: Epoch(epoch), next: old, ..closing.header.clone() };
+            let header =
+                certified_by_old_keys(lab, header, LinkChanges(Bounded::truncated(vec![link])));
             let parcels = Stretch(Bounded::truncated(vec![parcel.clone()]));
             let bundle = CreditBundle { header, destination: payee.shard, parcels };
             lab.hand(from, replicas, Message::Credits(Box::new(bundle)));
@@ -313,7 +367,8 @@ fn a_quorum_of_old_keys_pays_no_credits() {
     }
 }
 
-// --- what is under way at the closing cut -------------------------------------------------------------------------
+// --- what is under way at the closing
+// cut -------------------------------------------------------------------------
 
 #[test]
 fn nothing_final_is_lost_with_the_closing_cut() {
@@ -339,10 +394,13 @@ fn every_scene_ends_without_a_trouble() {
     }
 }
 
-/// Searches every `stride`-th schedule whose last trouble fits. Returns in how many of them views have changed.
+/// Searches every `stride`-th schedule whose last trouble fits. Returns in how many of them views
+/// have changed.
 fn search(scene: &str, troubles: usize, stride: usize, fits: impl Fn(Trouble) -> bool) -> u64 {
     let mut turns = (0..stride).cycle();
-    let found = Scene::named(scene).unwrap().search(troubles, |trouble| fits(trouble) && turns.next() == Some(0));
+    let found = Scene::named(scene)
+        .unwrap()
+        .search(troubles, |trouble| fits(trouble) && turns.next() == Some(0));
     println!("{scene}: {} schedules, {} with later views", found.schedules, found.later_views);
     assert!(found.failed.is_empty(), "{:#?}", found.failed);
     assert!(found.schedules >= 20, "{scene}: {found:?}");
@@ -368,7 +426,12 @@ fn any_replica_may_crash_at_any_step() {
 
 #[test]
 fn views_may_change_in_the_closing_epoch() {
-    assert!(search("sequencer", 1, 3, |trouble| matches!(trouble, Trouble::Down(_) | Trouble::Away { .. })) > 0);
+    assert!(
+        search("sequencer", 1, 3, |trouble| matches!(
+            trouble,
+            Trouble::Down(_) | Trouble::Away { .. }
+        )) > 0
+    );
 }
 
 #[test]
@@ -395,7 +458,8 @@ fn seats_are_replaced_among_liars() {
     assert!(totals.changes.0 >= 3, "{totals:?}");
 }
 
-// --- rules --------------------------------------------------------------------------------------------------------
+// ---
+// rules --------------------------------------------------------------------------------------------------------
 
 #[test]
 fn unknown_rules_stop_a_replica_that_says_what_it_needs() {
@@ -403,13 +467,20 @@ fn unknown_rules_stop_a_replica_that_says_what_it_needs() {
     let unknown = Rules(Rules::NEWEST.0 + 1);
     (0..3).for_each(|node| lab.approve(node, &[Reconfiguration::Rules(unknown)]));
     lab.live(3_000_000, |_| true);
-    let needs = |why: &String| why.contains(&format!("install a release that knows rules {unknown}"));
-    assert!(lab.events.iter().any(|(_, event)| matches!(event, Event::NotVoting(why) if needs(why))));
+    let needs =
+        |why: &String| why.contains(&format!("install a release that knows rules {unknown}"));
+    assert!(
+        lab.events.iter().any(|(_, event)| matches!(event, Event::NotVoting(why) if needs(why)))
+    );
     lab.restart(0);
     lab.live(1_000_000, |_| true);
     for node in 0..3 {
         let replica = lab.replica(node);
-        assert!(matches!(replica.voting(), Voting::No(why) if needs(why)), "{:?}", replica.voting());
+        assert!(
+            matches!(replica.voting(), Voting::No(why) if needs(why)),
+            "{:?}",
+            replica.voting()
+        );
         assert_eq!((replica.decided(), replica.rules()), (Epoch(1), Rules::OBJECTS));
         assert_eq!(stored::retired(&lab.places[node].store), None, "a later release may vote");
     }

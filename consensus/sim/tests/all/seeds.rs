@@ -24,7 +24,8 @@ fn twelve_seeds_with_a_restart_pass() {
     sweep_from_zero(12, Options { seconds: 10, restart: true, ..Options::default() });
 }
 
-/// A late replica has a certificate for an entry before its newest cut, and its peers' answers hold one entry each.
+/// A late replica has a certificate for an entry before its newest cut, and its peers' answers hold
+/// one entry each.
 #[test]
 fn a_replica_does_not_keep_asking_for_an_entry_that_its_cut_has_passed() {
     let outcome = simulate(117, Options { seconds: 12, restart: true, ..Options::default() });
@@ -44,7 +45,10 @@ fn two_hundred_seeds_with_a_restart_pass() {
         " that runs operations",
         " with waiting messages",
     ] {
-        assert!(totals.faults.contains_key(format!("restart{kind}").as_str()), "no seed has a restart{kind}");
+        assert!(
+            totals.faults.contains_key(format!("restart{kind}").as_str()),
+            "no seed has a restart{kind}"
+        );
     }
     sweep_from_zero(70, Options { small: true, ..restart });
     sweep_from_zero(10, Options { routed: true, ..restart });
@@ -71,7 +75,10 @@ fn fifty_six_seeds_with_long_routes_pass() {
         let totals = sweep_from_zero(count, routed(level));
         assert!(totals.relayed > 300 * count, "shards pass credits on: {}", totals.relayed);
         assert!(totals.delivered > 0, "objects get payments and messages");
-        assert!(totals.deleted > 0 && totals.changes.0 > 0, "old epochs are deleted, and seats are replaced");
+        assert!(
+            totals.deleted > 0 && totals.changes.0 > 0,
+            "old epochs are deleted, and seats are replaced"
+        );
         for fault in ["dead relay", "slow relay", "crash", "forged header"] {
             assert!(totals.faults.contains_key(fault), "no seed has a {fault}");
         }
@@ -114,11 +121,22 @@ fn sweep_from(first: u64, count: u64, options: Options) -> Totals {
 /// So many seeds also have to reach the rare events.
 fn seeds_pass(count: u64) {
     let totals = sweep_from_zero(count, Options::default());
-    assert!(totals.delivered > 25 * count, "objects get payments and messages: {}", totals.delivered);
+    assert!(
+        totals.delivered > 25 * count,
+        "objects get payments and messages: {}",
+        totals.delivered
+    );
     assert!(totals.overflowed > count, "cuts return what finds no room: {}", totals.overflowed);
     let (seats, rules) = totals.changes;
-    assert!(seats > 2 * count / 5 && rules > count / 20, "seats and rules change: {seats}, {rules}");
-    assert!(totals.deleted > 50 * count, "old epochs are deleted under way: {} rows", totals.deleted);
+    assert!(
+        seats > 2 * count / 5 && rules > count / 20,
+        "seats and rules change: {seats}, {rules}"
+    );
+    assert!(
+        totals.deleted > 50 * count,
+        "old epochs are deleted under way: {} rows",
+        totals.deleted
+    );
 }
 
 #[test]
@@ -139,9 +157,10 @@ fn run_twice(seed: u64) {
     assert_eq!(a.verdict, b.verdict, "seed {seed}");
 }
 
-/// Seeds that once failed: a restarted gateway stamped a batch below its newest one, which had been forgotten without a cut
-/// above it because its payments had joined by other batches (1676, 1831); the watch did not see a cut that both its replicas kept although
-/// they had crashed before its sync (206).
+/// Seeds that once failed: a restarted gateway stamped a batch below its newest one, which had been
+/// forgotten without a cut above it because its payments had joined by other batches (1676, 1831);
+/// the watch did not see a cut that both its replicas kept although they had crashed before its
+/// sync (206).
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn seeds_that_failed_once_pass() {
@@ -150,13 +169,18 @@ fn seeds_that_failed_once_pass() {
         let outcome = simulate(seed, options);
         assert_eq!(outcome.verdict, Verdict::Passed, "seed {seed}");
     }
-    // After a change of seats and a restart, a gateway gave the stamp of its last batch in the old committee again.
+    // After a change of seats and a restart, a gateway gave the stamp of its last batch in the old
+    // committee again.
     for seed in [2482, 2507] {
         assert_eq!(simulate(seed, Options::default()).verdict, Verdict::Passed, "seed {seed}");
     }
-    // Votes that a crash kept from leaving, behind certificates that a report spoke for: the watch did not count them.
+    // Votes that a crash kept from leaving, behind certificates that a report spoke for: the watch
+    // did not count them.
     let nine_shards = Options { level: Some(2), ..options };
     assert_eq!(simulate(2334, nine_shards).verdict, Verdict::Passed);
     // The two survivors of a triad needed an entry that was made while the clocks were ahead.
-    assert_eq!(simulate(1862, Options { small: true, ..Options::default() }).verdict, Verdict::Passed);
+    assert_eq!(
+        simulate(1862, Options { small: true, ..Options::default() }).verdict,
+        Verdict::Passed
+    );
 }

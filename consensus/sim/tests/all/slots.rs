@@ -1,5 +1,5 @@
-//! Contested slots: every schedule of two rounds for one slot and for two, and some longer ones for nine replicas. `smt-sim slots`
-//! goes a round deeper.
+//! Contested slots: every schedule of two rounds for one slot and for two, and some longer ones for
+//! nine replicas. `smt-sim slots` goes a round deeper.
 
 use smt_sim::slots::{Found, Space, Start, every, some};
 

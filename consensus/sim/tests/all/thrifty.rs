@@ -46,7 +46,11 @@ fn warm() -> Lab {
 
 /// Who is sent a batch now.
 fn asked(lab: &Lab) -> Vec<usize> {
-    lab.mail.iter().filter(|mail| matches!(mail.message, Message::Batch(..))).map(|mail| mail.to).collect()
+    lab.mail
+        .iter()
+        .filter(|mail| matches!(mail.message, Message::Batch(..)))
+        .map(|mail| mail.to)
+        .collect()
 }
 
 #[test]
@@ -55,10 +59,14 @@ fn the_third_replica_learns_that_a_batch_is_final_and_signs_nothing() {
     let (ids, payee) = (open(&mut lab, 1, 0, 2), lab.owner(0, 3).address);
     assert_eq!(asked(&lab), [1]);
     lab.deliver(|mail| mail.from != 2);
-    assert!((0..3).all(|node| lab.stages(node, Stage::Final) == ids && lab.balance(node, &payee) == 404));
+    assert!(
+        (0..3)
+            .all(|node| lab.stages(node, Stage::Final) == ids && lab.balance(node, &payee) == 404)
+    );
     // Nobody is reminded either.
     lab.pass(500_000);
-    let is_of_batch = |mail: &&Mail| ["batch", "vote", "certificate", "applied"].contains(&mail.message.kind());
+    let is_of_batch =
+        |mail: &&Mail| ["batch", "vote", "certificate", "applied"].contains(&mail.message.kind());
     assert_eq!(lab.mail.iter().filter(is_of_batch).count(), 0, "{:?}", lab.mail);
     assert_eq!(lab.broken, None);
 }
@@ -71,7 +79,8 @@ fn a_lone_payment_and_every_64th_batch_go_to_both() {
     lab.deliver(|_| true);
     for number in 2..66 {
         open(&mut lab, 1, 2 * (number - 2), 2);
-        let expected: &[usize] = [&[1][..], &[1, 2], &[2]][usize::from(number >= 64) + usize::from(number > 64)];
+        let expected: &[usize] =
+            [&[1][..], &[1, 2], &[2]][usize::from(number >= 64) + usize::from(number > 64)];
         assert_eq!(asked(&lab), expected, "batch {number}");
         // Replica 2 answers first, if it is asked.
         lab.deliver(|mail| mail.to != 1);
@@ -94,7 +103,8 @@ fn a_late_voter_is_replaced() {
 #[test]
 fn after_a_refusal_the_other_replica_is_asked_at_once() {
     let mut lab = warm();
-    // Replica 1 votes for a payment, and never learns that it is certified. So it refuses the next ones.
+    // Replica 1 votes for a payment, and never learns that it is certified. So it refuses the next
+    // ones.
     open(&mut lab, 1, 0, 2);
     lab.part_votes();
     lab.deliver(|mail| mail.to != 1 || matches!(mail.message, Message::Batch(..)));
@@ -125,21 +135,26 @@ fn a_replica_that_gets_the_batch_without_its_proof_gets_receipts() {
 
 /// A batch of gateway 0 whose second payment its payer has not signed.
 fn forged(lab: &Lab) -> Batch {
-    let mut payments: Vec<_> = (0..2).map(|payer| pay(&lab.owner(0, payer), 0, lab.owner(0, 3).address, 1)).collect();
+    let mut payments: Vec<_> =
+        (0..2).map(|payer| pay(&lab.owner(0, payer), 0, lab.owner(0, 3).address, 1)).collect();
     payments[1].signature = Signature([1; 64]);
     forge::batch(lab, 0, 0, payments)
 }
 
 /// The votes of these replicas for all payments of a batch.
 fn certificate(batch: &Batch, voters: &[usize]) -> Certificate {
-    forge::certificate(&voters.iter().map(|voter| forge::vote(*voter, batch, |_| true)).collect::<Vec<_>>())
+    forge::certificate(
+        &voters.iter().map(|voter| forge::vote(*voter, batch, |_| true)).collect::<Vec<_>>(),
+    )
 }
 
 /// Whether the gate of `node` lets a batch with a forged payment pass after this certificate.
 fn passes(lab: &Lab, node: NodeId, certificate: Certificate) -> bool {
     let checker = std::sync::Arc::new(StandInChecker);
-    let (gate, from) = (Gate::new(node, lab.shape.network.clone(), checker).unwrap(), lab.places[0].id);
-    let messages = [Message::Certificate(Box::new(certificate)), Message::Batch(Box::new(forged(lab)), None)];
+    let (gate, from) =
+        (Gate::new(node, lab.shape.network.clone(), checker).unwrap(), lab.places[0].id);
+    let messages =
+        [Message::Certificate(Box::new(certificate)), Message::Batch(Box::new(forged(lab)), None)];
     gate.check_ahead(messages.iter());
     messages.map(|message| gate.message(from, message).is_ok())[1]
 }
@@ -164,28 +179,43 @@ fn only_the_votes_of_both_peers_for_every_payment_spare_a_replica_from_verifying
         ("one vote", certificate(&batch, &[0])),
         ("one vote twice", certificate(&batch, &[0, 0])),
         ("a false signature", forge::certificate(&[own.clone(), unsigned])),
-        ("a refused payment", forge::certificate(&[own.clone(), forge::vote(1, &batch, |index| index == 0)])),
+        (
+            "a refused payment",
+            forge::certificate(&[own.clone(), forge::vote(1, &batch, |index| index == 0)]),
+        ),
         ("too few payments", forge::certificate(&[0, 1].map(of_one_payment))),
         ("another batch", certificate(&other, &[0, 1])),
     ] {
         assert!(!passes(&lab, spared, lie), "{case}");
     }
-    assert!(!passes(&lab, NodeId::follower(spared.shard), whole), "a follower verifies every payer");
+    assert!(
+        !passes(&lab, NodeId::follower(spared.shard), whole),
+        "a follower verifies every payer"
+    );
     let four = Lab::with(0, 4);
-    assert!(!passes(&four, four.places[3].id, certificate(&forged(&four), &[0, 1, 2])), "so do larger committees");
+    assert!(
+        !passes(&four, four.places[3].id, certificate(&forged(&four), &[0, 1, 2])),
+        "so do larger committees"
+    );
 }
 
-/// With two leaked keys, a vote or a batch of its own would make the third replica vouch for a forged payment.
+/// With two leaked keys, a vote or a batch of its own would make the third replica vouch for a
+/// forged payment.
 #[test]
 fn a_replica_never_votes_for_payers_that_it_has_not_verified() {
     let mut lab = Lab::new(0);
     let batch = forged(&lab);
     lab.hand(0, 2, Message::Certificate(Box::new(certificate(&batch, &[0, 1]))));
     lab.hand(0, 2, Message::Batch(Box::new(batch.clone()), None));
-    assert!(lab.is_refused(0, 2, Message::Batch(Box::new(batch), None)), "the second copy is verified");
+    assert!(
+        lab.is_refused(0, 2, Message::Batch(Box::new(batch), None)),
+        "the second copy is verified"
+    );
     lab.restart(2);
     lab.pass(5_000_000);
-    let vouches = |mail: &Mail| mail.from == 2 && matches!(mail.message, Message::Vote(..) | Message::Batch(..));
+    let vouches = |mail: &Mail| {
+        mail.from == 2 && matches!(mail.message, Message::Vote(..) | Message::Batch(..))
+    };
     assert!(!lab.mail.iter().any(vouches), "{:?}", lab.mail);
 }
 
@@ -209,8 +239,9 @@ fn a_backlog_is_taken_in_without_votes_and_a_restart_adds_none() {
     assert!(!lab.mail.iter().any(is_vote));
 }
 
-/// What is on its way is lost. Then a replica stops for good, or restarts, or none does. Those that are up must agree, and must keep every
-/// payment that one of them has seen certified, or that was final anywhere.
+/// What is on its way is lost. Then a replica stops for good, or restarts, or none does. Those that
+/// are up must agree, and must keep every payment that one of them has seen certified, or that was
+/// final anywhere.
 fn end(mut lab: Lab, seen: &Lab, trouble: Option<(usize, bool)>) -> Result<(), String> {
     lab.lose(|_| true);
     if let Some((node, returns)) = trouble {
@@ -224,8 +255,10 @@ fn end(mut lab: Lab, seen: &Lab, trouble: Option<(usize, bool)>) -> Result<(), S
     let (payer, payee) = (lab.owner(0, 1).address, lab.owner(0, 3).address);
     let balances: BTreeSet<_> =
         up.iter().map(|node| (lab.balance(*node, &payer), lab.balance(*node, &payee))).collect();
-    let is_owed = up.contains(&0) || up.iter().any(|node| !seen.stages(*node, Stage::Certified).is_empty());
-    let has_receipts = |node: &usize| [seen, &lab].iter().any(|lab| !lab.stages(*node, Stage::Final).is_empty());
+    let is_owed =
+        up.contains(&0) || up.iter().any(|node| !seen.stages(*node, Stage::Certified).is_empty());
+    let has_receipts =
+        |node: &usize| [seen, &lab].iter().any(|lab| !lab.stages(*node, Stage::Final).is_empty());
     match Vec::from_iter(balances).as_slice() {
         _ if lab.broken.is_some() => Err(format!("{:?}", lab.broken)),
         [(398, 404)] if up.iter().any(has_receipts) => Ok(()),
@@ -238,13 +271,15 @@ fn copy(lab: &Lab) -> Lab {
     Lab { events: lab.events.clone(), ..lab.copy() }
 }
 
-/// Tries every order in which the messages of one batch arrive, with the gateway's timer at every point.
+/// Tries every order in which the messages of one batch arrive, with the gateway's timer at every
+/// point.
 #[derive(Default)]
 struct Search {
     /// All endings are tried for every so many states.
     stride: usize,
     seen: BTreeSet<Digest>,
-    /// Orders that give each replica the same inputs lead to the same state, so only the first is worth a copy of the network.
+    /// Orders that give each replica the same inputs lead to the same state, so only the first is
+    /// worth a copy of the network.
     tried: BTreeSet<Inputs>,
     steps: Vec<String>,
 }
@@ -287,7 +322,9 @@ impl Search {
         let steps = &self.steps;
         assert_eq!(lab.broken, None, "after {steps:#?}");
         if self.seen.len().is_multiple_of(self.stride) {
-            for trouble in (0..3).flat_map(|node| [Some((node, true)), Some((node, false))]).chain([None]) {
+            for trouble in
+                (0..3).flat_map(|node| [Some((node, true)), Some((node, false))]).chain([None])
+            {
                 assert_eq!(end(lab.copy(), lab, trouble), Ok(()), "{trouble:?} after {steps:#?}");
             }
         }
@@ -319,7 +356,11 @@ fn every_schedule_of_one_batch_ends_well() {
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn seeds_have_thrifty_batches() {
-    let run = |seed| smt_sim::simulate(seed, smt_sim::Options { level: Some(0), ..Default::default() }).counts.told;
+    let run = |seed| {
+        smt_sim::simulate(seed, smt_sim::Options { level: Some(0), ..Default::default() })
+            .counts
+            .told
+    };
     let told: Vec<u64> = (0..8).map(run).collect();
     assert!(told.iter().sum::<u64>() > 100, "{told:?}");
 }

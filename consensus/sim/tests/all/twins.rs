@@ -1,9 +1,10 @@
-//! Replicas whose key runs twice: a triad forks with one and names it, a committee of nine bears two.
-//! `smt-sim twins` tries all schedules of the triad and two million of the nine.
+//! Replicas whose key runs twice: a triad forks with one and names it, a committee of nine bears
+//! two. `smt-sim twins` tries all schedules of the triad and two million of the nine.
 
 use smt_sim::twins::{Net, every, misbehaving, some};
 
-/// In the first round everybody hears everybody, so a value is prepared. Then comes every schedule of four more rounds.
+/// In the first round everybody hears everybody, so a value is prepared. Then comes every schedule
+/// of four more rounds.
 #[test]
 fn one_twin_forks_a_triad_and_is_named() {
     let net = Net::new(3, 1);
@@ -29,7 +30,8 @@ fn nine_bear_two_twins_and_name_five() {
     let found = some(&Net::new(9, 2), 7, 4_096, 8, 1);
     assert_eq!(found.forks, 0, "{found:?}");
     assert!(found.decided > 0);
-    // Five twins, each with one half on either side, and two honest nodes beside them: chance hardly ever draws that.
+    // Five twins, each with one half on either side, and two honest nodes beside them: chance
+    // hardly ever draws that.
     let mut net = Net::new(9, 5);
     (0..2).for_each(|_| net.round(0b1_1111_0000_0110));
     assert!(net.is_forked());

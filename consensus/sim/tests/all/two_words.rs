@@ -1,4 +1,5 @@
-//! A liar says one thing to some honest replicas and another to the rest. They must agree in the end, and stop talking about it.
+//! A liar says one thing to some honest replicas and another to the rest. They must agree in the
+//! end, and stop talking about it.
 
 use smt_consensus::replica::Voting;
 use smt_consensus::{Event, Ledger as _};
@@ -20,8 +21,9 @@ pub(crate) fn misbehaving(lab: &Lab) -> BTreeSet<u8> {
     named.collect()
 }
 
-/// A gateway signs two batches with one number. Who has the one gets a certificate of the other: it takes that batch in, rather than ask
-/// for it and refuse it for ever; and it votes on neither again, not after a restart either.
+/// A gateway signs two batches with one number. Who has the one gets a certificate of the other: it
+/// takes that batch in, rather than ask for it and refuse it for ever; and it votes on neither
+/// again, not after a restart either.
 #[test]
 fn two_batches_with_one_number_are_both_carried_out() {
     let (mut lab, a, b) = Lab::triad();
@@ -30,7 +32,8 @@ fn two_batches_with_one_number_are_both_carried_out() {
     // Whatever their digests are: each replica gets the other one once.
     for (one, two) in [(1, 2), (2, 1)] {
         let mut lab = lab.copy();
-        let batches = [payments.clone(), payments.iter().rev().cloned().collect()].map(|p| forge::batch(&lab, 0, 0, p));
+        let batches = [payments.clone(), payments.iter().rev().cloned().collect()]
+            .map(|p| forge::batch(&lab, 0, 0, p));
         lab.hand(0, one, Message::Batch(Box::new(batches[0].clone()), None));
         lab.hand(0, two, Message::Batch(Box::new(batches[1].clone()), None));
         let vote = forge::vote(0, &batches[1], |_| true);
@@ -50,7 +53,8 @@ fn two_batches_with_one_number_are_both_carried_out() {
     }
 }
 
-/// A replica has lost its store, and a cut holds a batch of its own: it votes no more, but it follows.
+/// A replica has lost its store, and a cut holds a batch of its own: it votes no more, but it
+/// follows.
 #[test]
 fn who_has_lost_its_batches_still_follows() {
     let (mut lab, a, b) = Lab::triad();
@@ -61,12 +65,17 @@ fn who_has_lost_its_batches_still_follows() {
     lab.start(2);
     lab.live(3_000_000, |_| true);
     assert!(matches!(lab.replica(2).voting(), Voting::No(_)));
-    assert!(lab.replica(2).decided().0 + 1 >= lab.replica(0).decided().0, "{:?}", lab.replica(2).decided());
+    assert!(
+        lab.replica(2).decided().0 + 1 >= lab.replica(0).decided().0,
+        "{:?}",
+        lab.replica(2).decided()
+    );
     assert_eq!(lab.balance(2, &b.address), 405);
 }
 
-/// Two payments of one batch have six honest votes each, and the ninth replica makes the quorum: for the one payment towards some, for
-/// the other towards the rest. All get both proofs in the end; else no proposer could back seven reports, and cuts would stand still.
+/// Two payments of one batch have six honest votes each, and the ninth replica makes the quorum:
+/// for the one payment towards some, for the other towards the rest. All get both proofs in the
+/// end; else no proposer could back seven reports, and cuts would stand still.
 #[test]
 fn a_voter_that_splits_the_proofs_stops_no_cut() {
     let mut lab = Lab::with(0, 9);
@@ -86,7 +95,8 @@ fn a_voter_that_splits_the_proofs_stops_no_cut() {
         lab.deliver(|mail| knows.contains(&mail.to));
         lab.mail.clear();
     }
-    let batch = forge::batch(&lab, 8, 0, vec![pay(&a, 1, payee.address, 5), pay(&b, 1, payee.address, 5)]);
+    let batch =
+        forge::batch(&lab, 8, 0, vec![pay(&a, 1, payee.address, 5), pay(&b, 1, payee.address, 5)]);
     (0..8).for_each(|node| lab.hand(8, node, Message::Batch(Box::new(batch.clone()), None)));
     let votes: Vec<Vote> = lab
         .mail
@@ -116,7 +126,8 @@ fn a_voter_that_splits_the_proofs_stops_no_cut() {
     assert!(misbehaving(&lab).iter().all(|replica| *replica == 8));
 }
 
-/// What is known against a replica outlives a restart, and whoever was away hears of it when he is back.
+/// What is known against a replica outlives a restart, and whoever was away hears of it when he is
+/// back.
 #[test]
 fn evidence_is_kept_and_told_to_who_was_away() {
     let (mut lab, a, b) = Lab::triad();
@@ -135,7 +146,8 @@ fn evidence_is_kept_and_told_to_who_was_away() {
     assert_eq!([0, 1, 2].map(|node| lab.replica(node).misbehaviour()), [0, 1, 1]);
 }
 
-/// Two headers of one epoch, certified by the same replicas: the one that the shard of replica `node`, its first, has made, and another.
+/// Two headers of one epoch, certified by the same replicas: the one that the shard of replica
+/// `node`, its first, has made, and another.
 fn two_headers(lab: &mut Lab, node: usize) -> (CertifiedHeader, CertifiedHeader) {
     lab.live(2_500_000, |_| true);
     let certified = lab.events.iter().find_map(|(at, event)| match event {
@@ -151,7 +163,8 @@ fn two_headers(lab: &mut Lab, node: usize) -> (CertifiedHeader, CertifiedHeader)
     (one, two)
 }
 
-/// Two headers of one epoch of the own shard are certified: whoever signed both is named, and no further cut is made on them.
+/// Two headers of one epoch of the own shard are certified: whoever signed both is named, and no
+/// further cut is made on them.
 #[test]
 fn a_fork_of_the_own_shard_is_told_with_evidence() {
     let mut lab = Lab::new(0);
@@ -160,8 +173,13 @@ fn a_fork_of_the_own_shard_is_told_with_evidence() {
     (0..3).for_each(|node| lab.hand((node + 1) % 3, node, Message::Header(Box::new(two.clone()))));
     let events = lab.events.iter().filter(|(_, event)| matches!(event, Event::Forked(_)));
     assert_eq!(events.count(), 3);
-    // Who has another quorum's certificate of the first header: two quorums share one replica at least.
-    assert!(!misbehaving(&lab).is_empty() && misbehaving(&lab).is_subset(&liars), "{:?}", misbehaving(&lab));
+    // Who has another quorum's certificate of the first header: two quorums share one replica at
+    // least.
+    assert!(
+        !misbehaving(&lab).is_empty() && misbehaving(&lab).is_subset(&liars),
+        "{:?}",
+        misbehaving(&lab)
+    );
     let stand_at = [0, 1, 2].map(|node| lab.replica(node).decided());
     lab.live(3_000_000, |_| true);
     assert_eq!([0, 1, 2].map(|node| lab.replica(node).decided()), stand_at);
@@ -174,7 +192,10 @@ fn a_fork_of_another_shard_is_told() {
     let (one, two) = two_headers(&mut lab, 3);
     for (header, forks) in [(&one, 0), (&two, 1), (&one, 1), (&two, 1)] {
         lab.hand(3, 0, Message::Header(Box::new(header.clone())));
-        let events = lab.events.iter().filter(|(node, event)| *node == 0 && matches!(event, Event::OtherForked(..)));
+        let events = lab
+            .events
+            .iter()
+            .filter(|(node, event)| *node == 0 && matches!(event, Event::OtherForked(..)));
         assert_eq!(events.count(), forks);
     }
 }

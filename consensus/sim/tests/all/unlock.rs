@@ -37,8 +37,9 @@ fn a_void_slot_frees_its_payer() {
     assert_eq!(lab.replica(0).stage(&lab.places[0].store, &slot, &id), Some(Stage::Void));
 }
 
-/// Both replicas that are up freeze a slot before its certificate forms. Nobody has applied the payment, so the cut may void it. One of them stops
-/// after that value is prepared, and the third, which was away, finishes the cut.
+/// Both replicas that are up freeze a slot before its certificate forms. Nobody has applied the
+/// payment, so the cut may void it. One of them stops after that value is prepared, and the third,
+/// which was away, finishes the cut.
 #[test]
 fn a_certificate_that_nobody_has_applied_stalls_no_cut() {
     let (mut lab, payer, payee) = Lab::triad();
@@ -65,7 +66,11 @@ fn a_certificate_that_nobody_has_applied_stalls_no_cut() {
     lab.start(1);
     lab.live(15_000_000, |_| true);
     for node in [1, 2] {
-        assert!(lab.replica(node).decided() > Epoch(3), "node {node}: {:?}", lab.replica(node).decided());
+        assert!(
+            lab.replica(node).decided() > Epoch(3),
+            "node {node}: {:?}",
+            lab.replica(node).decided()
+        );
         assert_eq!(
             (lab.replica(node).ledger().cut_seq(&payer.address), lab.balance(node, &payer.address)),
             (Seq(1), 400)
@@ -74,8 +79,8 @@ fn a_certificate_that_nobody_has_applied_stalls_no_cut() {
     }
 }
 
-/// A voter that refuses a payment may name the one it has locked at that slot. It cannot tell of other slots that way, as many as it
-/// likes.
+/// A voter that refuses a payment may name the one it has locked at that slot. It cannot tell of
+/// other slots that way, as many as it likes.
 #[test]
 fn a_refusal_tells_of_its_own_slot_alone() {
     let mut lab = Lab::new(0);
@@ -90,8 +95,9 @@ fn a_refusal_tells_of_its_own_slot_alone() {
     let vote = vote.unwrap();
     lab.lose(|_| true);
     let mut is_reported = |owner, amounts: &[u64]| {
-        let locked =
-            amounts.iter().map(|amount| (0, VoteRefusal::Locked(Box::new(pay(owner, 0, payee.address, *amount)))));
+        let locked = amounts.iter().map(|amount| {
+            (0, VoteRefusal::Locked(Box::new(pay(owner, 0, payee.address, *amount))))
+        });
         lab.hand(1, 0, Message::Vote(vote.clone(), Bounded::truncated(locked.collect())));
         lab.mail.iter().any(|mail| matches!(mail.message, Message::Contested(_)))
     };

@@ -40,7 +40,11 @@ fn pay(headers: &mut [SnapshotHeader], from: usize, to: usize, sent: u64, receiv
 }
 
 /// The claim of a triangle that has its present root as its origin.
-fn claim(tiling: Tiling, all: &[SnapshotHeader], triangle: ShardAddress) -> Result<Claim, ClaimError> {
+fn claim(
+    tiling: Tiling,
+    all: &[SnapshotHeader],
+    triangle: ShardAddress,
+) -> Result<Claim, ClaimError> {
     if tiling.is_step(triangle) {
         let own = &all[tiling.indices(triangle)];
         return Claim::of_headers(tiling, root_over(own).unwrap(), own, true);
@@ -98,14 +102,20 @@ fn flows_of_the_highest_network_reach_its_top() {
     outside.levels[0][1].sent = 5;
     assert!(claim.has_flows(&outside));
     assert_eq!((tiling.indices(triangle), claim.flows[5][1].sent), (19_656..19_683, 5));
-    assert_eq!([Tiling::new(10, 3), Tiling::new(9, 4), Tiling::new(9, 9), Tiling::new(1, 5)], [None; 4]);
+    assert_eq!(
+        [Tiling::new(10, 3), Tiling::new(9, 4), Tiling::new(9, 9), Tiling::new(1, 5)],
+        [None; 4]
+    );
 }
 
 #[test]
 fn sums_that_overflow_are_errors() {
     let mut all = headers(1);
     all[0].levels.levels[0][0].sent = u128::MAX;
-    assert_eq!(claim(Tiling::new(1, 3).unwrap(), &all, ShardAddress::ROOT), Err(ClaimError::Overflow));
+    assert_eq!(
+        claim(Tiling::new(1, 3).unwrap(), &all, ShardAddress::ROOT),
+        Err(ClaimError::Overflow)
+    );
 }
 
 #[test]
@@ -114,7 +124,10 @@ fn a_padded_root_is_the_root_over_padded_leaves() {
         let all = headers(level);
         let mut leaves: Vec<Field> = all.iter().map(SnapshotHeader::poseidon).collect();
         leaves.resize(27, Leaf::padding().hash());
-        assert_eq!(Some(Tiling::new(level, 3).unwrap().padded(root_over(&all).unwrap())), global_root(3, &leaves));
+        assert_eq!(
+            Some(Tiling::new(level, 3).unwrap().padded(root_over(&all).unwrap())),
+            global_root(3, &leaves)
+        );
     }
 }
 
@@ -132,12 +145,15 @@ fn every_byte_of_a_claim_is_in_its_hash() {
     }
 }
 
-/// If a header's digest were the hash of a list of its fields, a committee of level 4 could hide headers with any supply below its own.
+/// If a header's digest were the hash of a list of its fields, a committee of level 4 could hide
+/// headers with any supply below its own.
 #[test]
 fn a_header_is_not_a_tree_node_at_any_level() {
-    // Such a list has 46 elements at level 4. Its last two, which the committee chooses, would be children of a node.
+    // Such a list has 46 elements at level 4. Its last two, which the committee chooses, would be
+    // children of a node.
     let list: Vec<Field> = (0..46).map(Field::from_u64).collect();
-    let block = |state, part: &[Field]| poseidon::<12>(&[&[state], part].concat().try_into().unwrap());
+    let block =
+        |state, part: &[Field]| poseidon::<12>(&[&[state], part].concat().try_into().unwrap());
     let state = list[..44].chunks(11).fold(Field::from_u64(46), block);
     assert_eq!(poseidon_many(&list), node_above(&[state, list[44], list[45]]));
 
@@ -147,6 +163,9 @@ fn a_header_is_not_a_tree_node_at_any_level() {
         let leaf = header.leaf();
         let inputs = [&[tag, Field::from_u128(leaf.address)][..], &leaf.fields()].concat();
         assert_eq!(header.poseidon(), poseidon::<10>(&inputs.try_into().unwrap()), "level {level}");
-        assert_ne!(header.poseidon(), SnapshotHeader { links: Digest::ZERO, ..header.clone() }.poseidon());
+        assert_ne!(
+            header.poseidon(),
+            SnapshotHeader { links: Digest::ZERO, ..header.clone() }.poseidon()
+        );
     }
 }

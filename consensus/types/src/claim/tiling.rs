@@ -12,7 +12,8 @@ pub const JOIN_LEVELS_MAX: usize = 6;
 
 static PADDING: LazyLock<Field> = LazyLock::new(|| Leaf::padding().hash());
 
-/// How proofs cover a network: a `Step` for each triangle of 3^span shards, and a `Join` for each triangle above those.
+/// How proofs cover a network: a `Step` for each triangle of 3^span shards, and a `Join` for each
+/// triangle above those.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tiling {
     level: u8,
@@ -21,7 +22,8 @@ pub struct Tiling {
 }
 
 impl Tiling {
-    /// For 3^`level` shards with `replicas` each. `None` if there are no circuits for such a network.
+    /// For 3^`level` shards with `replicas` each. `None` if there are no circuits for such a
+    /// network.
     #[must_use]
     pub fn new(level: u8, replicas: usize) -> Option<Tiling> {
         // The largest span whose `Step` has fewer than 2^20 constraints.
@@ -81,7 +83,8 @@ impl Tiling {
         triangle.shards(self.level)
     }
 
-    /// A root as the circuits have it. A network that is smaller than a `Step` takes its first places, and [`Leaf::padding`] the others.
+    /// A root as the circuits have it. A network that is smaller than a `Step` takes its first
+    /// places, and [`Leaf::padding`] the others.
     #[must_use]
     pub fn padded(self, mut root: Field) -> Field {
         let mut padding = *PADDING;

@@ -5,8 +5,9 @@ use crate::Canonical;
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 
-/// An event of a random history: replica `at` acts when its wall clock has moved by `passed` µs (back, if negative), and
-/// before that learns the stamps of the event `from`, if there is one so far.
+/// An event of a random history: replica `at` acts when its wall clock has moved by `passed` µs
+/// (back, if negative), and before that learns the stamps of the event `from`, if there is one so
+/// far.
 #[derive(Clone, Debug)]
 struct Event {
     at: usize,
@@ -25,7 +26,8 @@ fn pasts(history: &[Event], replicas: usize) -> Vec<BTreeSet<usize>> {
     let mut pasts: Vec<BTreeSet<usize>> = Vec::new();
     for (index, event) in history.iter().enumerate() {
         let mut past = BTreeSet::new();
-        for cause in [last[event.at], event.from.filter(|from| *from < index)].into_iter().flatten() {
+        for cause in [last[event.at], event.from.filter(|from| *from < index)].into_iter().flatten()
+        {
             past.extend(pasts[cause].iter().copied());
             past.insert(cause);
         }
@@ -81,10 +83,14 @@ proptest! {
 fn stamps_rise_with_counters_and_past_the_last_counter() {
     let mut clock = HybridClock::new(3, 2);
     let stamp = |time_us, counter| DenseTime { time_us, shard: 3, replica: 2, counter };
-    assert_eq!([clock.stamp(50), clock.stamp(50), clock.stamp(40)], [stamp(50, 0), stamp(50, 1), stamp(50, 2)]);
+    assert_eq!(
+        [clock.stamp(50), clock.stamp(50), clock.stamp(40)],
+        [stamp(50, 0), stamp(50, 1), stamp(50, 2)]
+    );
     clock.resume(&stamp(50, u32::MAX));
     assert_eq!(clock.stamp(50), stamp(51, 0));
-    // A foreign stamp of the same microsecond: below us we keep the microsecond, above us we take the next.
+    // A foreign stamp of the same microsecond: below us we keep the microsecond, above us we take
+    // the next.
     clock.resume(&DenseTime { time_us: 60, shard: 2, replica: 7, counter: 5 });
     assert_eq!(clock.stamp(60), stamp(60, 0));
     clock.resume(&DenseTime { time_us: 60, shard: 3, replica: 3, counter: 0 });

@@ -5,7 +5,8 @@ use crate::limits::MAX_SHARDS;
 use crate::{Amount, Digest, Epoch, NetworkId};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// How often a network can be restarted. Ordinals stay below 2^53 for so long, which JavaScript needs.
+/// How often a network can be restarted. Ordinals stay below 2^53 for so long, which JavaScript
+/// needs.
 pub const MAX_ANCESTORS: usize = 1024;
 
 /// What a genesis says about the network that it continues, and about the state that it takes over.
@@ -19,8 +20,8 @@ pub struct Predecessor {
     pub last_headers: Bounded<LastHeader, MAX_SHARDS>,
     /// The plain BLAKE3 hash of the restart's report.
     pub report: Digest,
-    /// Where the shielded pool was founded, if the network takes one over. A development copy never does, because its private transfers
-    /// would be valid in the original too.
+    /// Where the shielded pool was founded, if the network takes one over. A development copy never
+    /// does, because its private transfers would be valid in the original too.
     pub pool: Option<PoolOrigin>,
 }
 
@@ -33,7 +34,8 @@ pub struct Ancestor {
     pub genesis_hash: Digest,
 }
 
-/// What a shard's state is made of at epoch 0. The accounts and rows themselves are in a file of their own.
+/// What a shard's state is made of at epoch 0. The accounts and rows themselves are in a file of
+/// their own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct StartState {
     /// The root hash of the account trie.

@@ -8,8 +8,8 @@ use crate::signer::{Checker, Signer};
 use crate::{Digest, Epoch, JubSignature, ReplicaIndex, ShardAddress, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// One replica's double signature of a header. It counts only if both verify: otherwise a Byzantine replica could make
-/// headers that are certified and never provable.
+/// One replica's double signature of a header. It counts only if both verify: otherwise a Byzantine
+/// replica could make headers that are certified and never provable.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct HeaderSignature {
     /// The signer.
@@ -21,9 +21,16 @@ pub struct HeaderSignature {
 }
 
 impl HeaderSignature {
-    /// Both signatures verify: for the header's digest, and for `message`, its [`Checker::header_message`].
+    /// Both signatures verify: for the header's digest, and for `message`, its
+    /// [`Checker::header_message`].
     #[must_use]
-    pub fn is_valid(&self, committee: &Committee, digest: &Digest, message: &Field, checker: &dyn Checker) -> bool {
+    pub fn is_valid(
+        &self,
+        committee: &Committee,
+        digest: &Digest,
+        message: &Field,
+        checker: &dyn Checker,
+    ) -> bool {
         committee.keys(self.replica).is_some_and(|keys| {
             checker.check_member(&keys.ed25519, digest, &self.ed25519)
                 && checker.check_jub(&keys.jub, message, &self.jub)
@@ -69,7 +76,8 @@ pub enum HeaderError {
 }
 
 impl CertifiedHeader {
-    /// Checks form, changed links, and q double signatures of `committee`. A header of epoch 0 is always refused.
+    /// Checks form, changed links, and q double signatures of `committee`. A header of epoch 0 is
+    /// always refused.
     ///
     /// # Errors
     /// [`HeaderError`]. Cost: q ed25519 and q BabyJubJub verifications.
@@ -95,7 +103,8 @@ impl SnapshotHeader {
     /// Checks form and q double signatures of `committee`. A header of epoch 0 is always refused.
     ///
     /// # Errors
-    /// [`HeaderError`], but for [`HeaderError::Links`]. Cost: q ed25519 and q BabyJubJub verifications.
+    /// [`HeaderError`], but for [`HeaderError::Links`]. Cost: q ed25519 and q BabyJubJub
+    /// verifications.
     pub fn check_quorum(
         &self,
         signatures: &[HeaderSignature],

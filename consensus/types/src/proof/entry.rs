@@ -1,7 +1,9 @@
 //! An account, or a value of an object's state, shown against a snapshot header.
 
 use super::state::{ACCOUNT_BYTES, Account, PARTS_BYTES, StateParts};
-use crate::{Address, Amount, Bounded, Canonical, Digest, Domain, ShardAddress, SnapshotHeader, hash};
+use crate::{
+    Address, Amount, Bounded, Canonical, Digest, Domain, ShardAddress, SnapshotHeader, hash,
+};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie_proof::{Key, PROOF_BYTES_MAX, Proof, Root};
 
@@ -13,7 +15,8 @@ pub const MAX_ACCOUNT_PROOF_BYTES: usize = PARTS_BYTES + 4 + PROOF_BYTES_MAX;
 
 /// The parts of S with a trie proof of one account, or of its absence.
 ///
-/// Decode foreign bytes with [`MAX_ACCOUNT_PROOF_BYTES`]. It answers nothing by itself: [`AccountProof::verify`] does.
+/// Decode foreign bytes with [`MAX_ACCOUNT_PROOF_BYTES`]. It answers nothing by itself:
+/// [`AccountProof::verify`] does.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct AccountProof {
     /// What S is the hash of.
@@ -56,7 +59,8 @@ pub enum AccountProofError {
     Leaf,
 }
 
-/// What a proof has shown: the account's state at the header's epoch. The header itself is checked apart.
+/// What a proof has shown: the account's state at the header's epoch. The header itself is checked
+/// apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct VerifiedAccount {
@@ -84,11 +88,16 @@ impl AccountProof {
         AccountProof { parts, trie: Bounded::truncated(proof.encode()) }
     }
 
-    /// Checks the proof for `address` against a header the caller trusts. Cost: one hash a trie level.
+    /// Checks the proof for `address` against a header the caller trusts. Cost: one hash a trie
+    /// level.
     ///
     /// # Errors
     /// [`AccountProofError`] naming the first fault.
-    pub fn verify(&self, header: &SnapshotHeader, address: &Address) -> Result<VerifiedAccount, AccountProofError> {
+    pub fn verify(
+        &self,
+        header: &SnapshotHeader,
+        address: &Address,
+    ) -> Result<VerifiedAccount, AccountProofError> {
         if !header.shard.contains(address) {
             return Err(AccountProofError::Shard(header.shard));
         }
@@ -104,7 +113,8 @@ impl AccountProof {
         let shown = Proof::decode(&self.trie)?.verify(&root, &address.0)?;
         let account = match (shown.value(), shown.sum()) {
             (Some(value), Some(sum)) => {
-                let account = Account::from_bytes(value, ACCOUNT_BYTES).map_err(|_| AccountProofError::Leaf)?;
+                let account = Account::from_bytes(value, ACCOUNT_BYTES)
+                    .map_err(|_| AccountProofError::Leaf)?;
                 if account.balance != Amount(sum) {
                     return Err(AccountProofError::Leaf);
                 }
@@ -117,11 +127,13 @@ impl AccountProof {
 }
 
 /// Longest canonical object proof, in bytes.
-pub const MAX_OBJECT_PROOF_BYTES: usize = PARTS_BYTES + 1 + 4 + MAX_VALUE_BYTES + 4 + PROOF_BYTES_MAX;
+pub const MAX_OBJECT_PROOF_BYTES: usize =
+    PARTS_BYTES + 1 + 4 + MAX_VALUE_BYTES + 4 + PROOF_BYTES_MAX;
 
 /// The parts of S with a piece of an object's state, or its absence.
 ///
-/// Decode foreign bytes with [`MAX_OBJECT_PROOF_BYTES`]. It answers nothing by itself: [`ObjectProof::verify`] does.
+/// Decode foreign bytes with [`MAX_OBJECT_PROOF_BYTES`]. It answers nothing by itself:
+/// [`ObjectProof::verify`] does.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ObjectProof {
     /// What S is the hash of.
@@ -137,10 +149,15 @@ impl ObjectProof {
     #[must_use]
     pub fn new(parts: StateParts, value: Option<Vec<u8>>, proof: &Proof) -> ObjectProof {
         // Neither is longer than its bound, so nothing is cut off.
-        ObjectProof { parts, value: value.map(Bounded::truncated), trie: Bounded::truncated(proof.encode()) }
+        ObjectProof {
+            parts,
+            value: value.map(Bounded::truncated),
+            trie: Bounded::truncated(proof.encode()),
+        }
     }
 
-    /// The value at `key` of an object's state, by a header that the caller trusts. Cost: one hash a trie level.
+    /// The value at `key` of an object's state, by a header that the caller trusts. Cost: one hash
+    /// a trie level.
     ///
     /// # Errors
     /// [`AccountProofError`] naming the first fault.

@@ -1,7 +1,9 @@
-//! Receipts for what a shard's history records: credits, the outcomes of operations, and signed payments.
+//! Receipts for what a shard's history records: credits, the outcomes of operations, and signed
+//! payments.
 //!
-//! The leaf of a credit or an outcome in its epoch's transaction trie has the hash of the record as its key, and the leaf of a signed payment has
-//! the payment's id as its value. So a path to the leaf proves all of the record.
+//! The leaf of a credit or an outcome in its epoch's transaction trie has the hash of the record as
+//! its key, and the leaf of a signed payment has the payment's id as its value. So a path to the
+//! leaf proves all of the record.
 
 use super::seq::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key};
 use super::state::StateParts;
@@ -13,8 +15,8 @@ use crate::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
 use crate::seat::{MAX_HAND_OVERS, SeatError};
 use crate::signer::Checker;
 use crate::{
-    Bounded, Canonical as _, Committee, Domain, Epoch, HandOver, OperationId, SignedPayment, SnapshotHeader,
-    Succession, hash,
+    Bounded, Canonical as _, Committee, Domain, Epoch, HandOver, OperationId, SignedPayment,
+    SnapshotHeader, Succession, hash,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie_proof::Key;
@@ -24,17 +26,19 @@ use std::sync::Arc;
 pub const RECORD_LEAF: [u8; 1] = [2];
 
 /// Longest [`HistoryReceipt`], in bytes. An operation's events take less room than its answer may.
-pub const MAX_HISTORY_RECEIPT_BYTES: usize = MAX_RECEIPT_BYTES + MAX_SEQ_PROOF_BYTES + 2 * MAX_ANSWER_BYTES;
+pub const MAX_HISTORY_RECEIPT_BYTES: usize =
+    MAX_RECEIPT_BYTES + MAX_SEQ_PROOF_BYTES + 2 * MAX_ANSWER_BYTES;
 
 /// What a history receipt proves.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Record {
-    /// A credit that has come from another shard, that an object has sent, or that holds the cut's fees. Tag 0.
+    /// A credit that has come from another shard, that an object has sent, or that holds the cut's
+    /// fees. Tag 0.
     Credit(Credit),
     /// An operation that has run. Tag 1.
     Operation(RanOperation),
-    /// A payment of one of the shard's keys. Its leaf is the fate of its slot. An archive proves payments this way, because it keeps no
-    /// batches. Tag 2.
+    /// A payment of one of the shard's keys. Its leaf is the fate of its slot. An archive proves
+    /// payments this way, because it keeps no batches. Tag 2.
     Payment(SignedPayment),
 }
 
@@ -63,7 +67,12 @@ impl RanOperation {
 impl Record {
     /// The record of an operation.
     #[must_use]
-    pub fn of_operation(id: OperationId, ordinal: u64, outcome: &Outcome, events: &[Event]) -> Record {
+    pub fn of_operation(
+        id: OperationId,
+        ordinal: u64,
+        outcome: &Outcome,
+        events: &[Event],
+    ) -> Record {
         Record::Operation(RanOperation::new(id, ordinal, outcome, events))
     }
 
@@ -76,20 +85,31 @@ impl Record {
         }
     }
 
-    /// Verifies that `path` leads to this record from the history of `parts`, which are those of the cut of `newest`.
+    /// Verifies that `path` leads to this record from the history of `parts`, which are those of
+    /// the cut of `newest`.
     ///
     /// # Errors
     /// [`SlotProofError`] naming the first fault.
-    pub fn check_path(&self, path: &SlotProof, parts: &StateParts, newest: Epoch) -> Result<(), SlotProofError> {
+    pub fn check_path(
+        &self,
+        path: &SlotProof,
+        parts: &StateParts,
+        newest: Epoch,
+    ) -> Result<(), SlotProofError> {
         let wanted = match self {
             Record::Payment(signed) => Fate::Payment(signed.payment.id()).to_bytes(),
             Record::Credit(_) | Record::Operation(_) => RECORD_LEAF.to_vec(),
         };
-        if path.leaf(&parts.history, newest, &self.key())? == wanted { Ok(()) } else { Err(SlotProofError::Slot) }
+        if path.leaf(&parts.history, newest, &self.key())? == wanted {
+            Ok(())
+        } else {
+            Err(SlotProofError::Slot)
+        }
     }
 }
 
-/// Proves a record to anybody who has the genesis: a certified header, and the path from it to the record.
+/// Proves a record to anybody who has the genesis: a certified header, and the path from it to the
+/// record.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct HistoryReceipt {
     /// Always [`HistoryReceipt::MARK`].
@@ -140,13 +160,21 @@ impl HistoryReceipt {
     /// Checks everything, starting from the committee of the header's shard as genesis names it.
     ///
     /// # Errors
-    /// [`HistoryReceiptError`] naming the first fault. Cost: a header's signatures, and as many again for each hand-over.
-    pub fn verify(&self, genesis: &Committee, checker: &dyn Checker) -> Result<&Record, HistoryReceiptError> {
+    /// [`HistoryReceiptError`] naming the first fault. Cost: a header's signatures, and as many
+    /// again for each hand-over.
+    pub fn verify(
+        &self,
+        genesis: &Committee,
+        checker: &dyn Checker,
+    ) -> Result<&Record, HistoryReceiptError> {
         let HistoryReceipt { mark, header, signatures, hand_overs, record, .. } = self;
         let is_foreign = match record {
-            Record::Credit(credit) => !header.shard.contains(&credit.payer) && !header.shard.contains(&credit.payee),
+            Record::Credit(credit) => {
+                !header.shard.contains(&credit.payer) && !header.shard.contains(&credit.payee)
+            }
             Record::Payment(SignedPayment { payment, .. }) => {
-                payment.network != header.network || !header.shard.contains(&payment.payer.address())
+                payment.network != header.network
+                    || !header.shard.contains(&payment.payer.address())
             }
             Record::Operation(_) => false,
         };
@@ -172,12 +200,16 @@ impl HistoryReceipt {
         genesis: &Committee,
         checker: &dyn Checker,
     ) -> Result<FinalPayment, HistoryReceiptError> {
-        let Record::Payment(signed) = self.verify(genesis, checker)? else { return Err(HistoryReceiptError::Foreign) };
-        let since = self.hand_overs.last().and_then(|last| last.header.epoch.next()).unwrap_or_default();
+        let Record::Payment(signed) = self.verify(genesis, checker)? else {
+            return Err(HistoryReceiptError::Foreign);
+        };
+        let since =
+            self.hand_overs.last().and_then(|last| last.header.epoch.next()).unwrap_or_default();
         Ok(FinalPayment::archived(signed.clone(), self.proof.slot.epoch, since))
     }
 
-    /// Checks only the path from the header to the record. That proves nothing unless the header is certified.
+    /// Checks only the path from the header to the record. That proves nothing unless the header is
+    /// certified.
     ///
     /// # Errors
     /// [`SlotProofError`] naming the first fault.

@@ -1,7 +1,9 @@
 //! What took a payer's seq, shown against a snapshot header.
 
 use super::state::{PARTS_BYTES, StateParts};
-use crate::{Bounded, Canonical, Digest, Domain, Epoch, PaymentId, ShardAddress, Slot, SnapshotHeader, hash};
+use crate::{
+    Bounded, Canonical, Digest, Domain, Epoch, PaymentId, ShardAddress, Slot, SnapshotHeader, hash,
+};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie_proof::{HISTORY_PROOF_BYTES_MAX, InclusionProof, Key, PROOF_BYTES_MAX, Proof, Root};
 
@@ -52,17 +54,29 @@ impl SlotProof {
     ///
     /// # Errors
     /// [`SlotProofError::History`], [`SlotProofError::Slot`].
-    pub fn verify(&self, commitment: &Digest, newest: Epoch, slot: &Slot) -> Result<Fate, SlotProofError> {
+    pub fn verify(
+        &self,
+        commitment: &Digest,
+        newest: Epoch,
+        slot: &Slot,
+    ) -> Result<Fate, SlotProofError> {
         let value = self.leaf(commitment, newest, &slot_key(slot))?;
         Fate::from_bytes(&value, value.len()).map_err(|_| SlotProofError::Slot)
     }
 
     /// The value of the leaf at `key`.
-    pub(super) fn leaf(&self, commitment: &Digest, newest: Epoch, key: &Key) -> Result<Vec<u8>, SlotProofError> {
+    pub(super) fn leaf(
+        &self,
+        commitment: &Digest,
+        newest: Epoch,
+        key: &Key,
+    ) -> Result<Vec<u8>, SlotProofError> {
         let proof = InclusionProof::decode(&self.history).map_err(|_| SlotProofError::History)?;
         // The first epoch is entry 0, and each has one.
-        let is_its_epoch = proof.index().checked_add(1) == Some(self.epoch.0) && proof.size() == newest.0;
-        let entry = hash::hash_of(Domain::EpochTransactions, &(self.epoch, self.transactions, self.count));
+        let is_its_epoch =
+            proof.index().checked_add(1) == Some(self.epoch.0) && proof.size() == newest.0;
+        let entry =
+            hash::hash_of(Domain::EpochTransactions, &(self.epoch, self.transactions, self.count));
         if !is_its_epoch || hash::hash_of(Domain::History, &proof.root(&entry.0)) != *commitment {
             return Err(SlotProofError::History);
         }
@@ -74,7 +88,8 @@ impl SlotProof {
     }
 }
 
-/// A [`SlotProof`] with what leads from a snapshot header to the history. It answers nothing by itself: [`SeqProof::verify`] does.
+/// A [`SlotProof`] with what leads from a snapshot header to the history. It answers nothing by
+/// itself: [`SeqProof::verify`] does.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SeqProof {
     /// What S is the hash of.
@@ -84,10 +99,12 @@ pub struct SeqProof {
 }
 
 /// Longest canonical [`SeqProof`], in bytes.
-pub const MAX_SEQ_PROOF_BYTES: usize = PARTS_BYTES + 8 + 4 + 32 + 4 + HISTORY_PROOF_BYTES_MAX + 4 + PROOF_BYTES_MAX;
+pub const MAX_SEQ_PROOF_BYTES: usize =
+    PARTS_BYTES + 8 + 4 + 32 + 4 + HISTORY_PROOF_BYTES_MAX + 4 + PROOF_BYTES_MAX;
 
 impl SeqProof {
-    /// What became of `slot`, by a header that the caller trusts. Nothing later changes it. Cost: some dozen hashes.
+    /// What became of `slot`, by a header that the caller trusts. Nothing later changes it. Cost:
+    /// some dozen hashes.
     ///
     /// # Errors
     /// [`SlotProofError`] naming the first fault.

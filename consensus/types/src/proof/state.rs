@@ -16,8 +16,9 @@ pub struct Account {
 }
 
 impl Account {
-    /// What a cut keeps of the account at `address`. An empty one at an object's address is deleted: it has no seq that must be remembered,
-    /// and a payment that comes back must not leave an account behind.
+    /// What a cut keeps of the account at `address`. An empty one at an object's address is
+    /// deleted: it has no seq that must be remembered, and a payment that comes back must not leave
+    /// an account behind.
     #[must_use]
     pub fn kept_at(self, address: &Address) -> Option<Account> {
         (self.balance != Amount::ZERO || !address.is_object()).then_some(self)
@@ -27,8 +28,9 @@ impl Account {
 /// Length of the canonical [`StateParts`].
 pub(super) const PARTS_BYTES: usize = 32 + 8 + 32 + 32 + 32 + 32 + (8 + 32);
 
-/// The parts S is the hash of, in this order: accounts root 32 B · supply u64 · outbox root 32 B · cursor root 32 B ·
-/// history 32 B · objects root 32 B · end of the log (position u64, entry 32 B), integers little endian.
+/// The parts S is the hash of, in this order: accounts root 32 B · supply u64 · outbox root 32 B ·
+/// cursor root 32 B · history 32 B · objects root 32 B · end of the log (position u64, entry 32 B),
+/// integers little endian.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct StateParts {
     /// Root hash of the account trie.

@@ -15,13 +15,16 @@ fn keys(number: u16) -> ReplicaKeys {
 
 fn committee(since: u64, holders: impl IntoIterator<Item = u16>) -> Arc<Committee> {
     let members = holders.into_iter().map(keys).collect();
-    Arc::new(Committee::from_epoch(NetworkId(7), ShardAddress::ROOT, Epoch(since), members).unwrap())
+    Arc::new(
+        Committee::from_epoch(NetworkId(7), ShardAddress::ROOT, Epoch(since), members).unwrap(),
+    )
 }
 
 /// From `old` to `next`, signed by seats that still have the keys of their number.
 fn hand_over(old: &Committee, next: &Committee, signers: impl IntoIterator<Item = u8>) -> HandOver {
     let header = SnapshotHeader::genesis(old, Digest::ZERO, Amount(1));
-    let header = SnapshotHeader { epoch: Epoch(next.since().0 - 1), next: next.element(), ..header };
+    let header =
+        SnapshotHeader { epoch: Epoch(next.since().0 - 1), next: next.element(), ..header };
     let sign = |seat: u8| {
         let (ed25519, jub) = secrets(seat.into());
         let (ed25519, jub) = (ed25519.sign(&header.digest().0), jub.sign(&header.poseidon()));
@@ -45,11 +48,18 @@ fn each_epoch_has_its_committee() {
         assert_eq!(succession.hand_over_after(Epoch(epoch)), hand_overs.get(number), "{epoch}");
     }
     assert_eq!(Succession::restore(all[0].clone(), hand_overs.clone()), succession);
-    assert_eq!(Succession::restore(all[0].clone(), [hand_overs[1].clone()]), Succession::new(all[0].clone()), "a gap");
+    assert_eq!(
+        Succession::restore(all[0].clone(), [hand_overs[1].clone()]),
+        Succession::new(all[0].clone()),
+        "a gap"
+    );
     // Seats 0 and 1 have signed both, but a hand-over closes only the committee that it names.
     for hand_over in &hand_overs {
         let mut again = succession.clone();
-        assert!(matches!(again.push(hand_over, &RealChecker), Err(SeatError::Header(HeaderError::Foreign(_)))));
+        assert!(matches!(
+            again.push(hand_over, &RealChecker),
+            Err(SeatError::Header(HeaderError::Foreign(_)))
+        ));
         assert_eq!(again, succession);
     }
 }
@@ -58,7 +68,10 @@ fn each_epoch_has_its_committee() {
 fn false_hand_overs_are_refused() {
     let (old, next) = (committee(0, [0, 1, 2]), committee(6, [0, 1, 3]));
     let refused = |hand_over: HandOver| hand_over.verify(&old, &RealChecker).unwrap_err();
-    assert_eq!(refused(hand_over(&old, &next, [0])), SeatError::Header(HeaderError::Signers { got: 1, want: 2 }));
+    assert_eq!(
+        refused(hand_over(&old, &next, [0])),
+        SeatError::Header(HeaderError::Signers { got: 1, want: 2 })
+    );
     assert_eq!(refused(hand_over(&old, &next, [0, 2])), SeatError::LeftOut(ReplicaIndex(2)));
     let listing = |holders: [u16; 3]| HandOver {
         members: Bounded::truncated(holders.map(keys).to_vec()),
@@ -77,7 +90,10 @@ fn in_a_larger_committee_the_replaced_seat_may_sign() {
     let (old, next) = (committee(0, 0..4), committee(6, [0, 1, 4, 3]));
     assert_eq!(hand_over(&old, &next, 0..3).verify(&old, &RealChecker).as_ref(), Ok(&*next));
     let change = Reconfiguration::Seat(Box::new(change(2, 2, 4)));
-    assert_eq!((change.left_out(&old), change.left_out(&committee(0, 0..3))), (None, Some(ReplicaIndex(2))));
+    assert_eq!(
+        (change.left_out(&old), change.left_out(&committee(0, 0..3))),
+        (None, Some(ReplicaIndex(2)))
+    );
 }
 
 #[test]
@@ -99,7 +115,8 @@ fn a_change_names_the_present_key_and_one_that_never_served() {
 fn hand_overs_are_bounded_in_number_and_size() {
     let (old, next) = (committee(0, [0, 1, 2]), committee(6, [0, 1, 3]));
     let valid = hand_over(&old, &next, [0, 1]);
-    let mut full = Succession { closed: vec![(old.clone(), valid.clone()); MAX_HAND_OVERS], newest: old };
+    let mut full =
+        Succession { closed: vec![(old.clone(), valid.clone()); MAX_HAND_OVERS], newest: old };
     assert_eq!(full.push(&valid, &RealChecker), Err(SeatError::TooMany));
     assert_eq!(full.after(&change(2, 2, 4), Epoch(6)), Err(SeatError::TooMany));
 

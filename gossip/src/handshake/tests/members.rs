@@ -7,7 +7,10 @@ use crate::RequestError;
 use crate::handle::Swarm;
 
 /// What a swarm says of itself, in its task.
-async fn of<T: Send + 'static>(node: &Node, look: impl FnOnce(&mut Swarm) -> T + Send + 'static) -> T {
+async fn of<T: Send + 'static>(
+    node: &Node,
+    look: impl FnOnce(&mut Swarm) -> T + Send + 'static,
+) -> T {
     let (tell, told) = tokio::sync::oneshot::channel();
     node.swarm(move |swarm| drop(tell.send(look(swarm)))).await;
     told.await.unwrap()

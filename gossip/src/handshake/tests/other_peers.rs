@@ -11,14 +11,20 @@ fn ask_only(seed: u8) -> SwarmConfig {
 /// The next request of such a peer; other events are dropped.
 async fn next_request(node: &mut Node) -> (PeerId, Bytes, ReplySlot) {
     loop {
-        if let SwarmEvent::OtherRequest { from, origin, body, reply } = node.events.recv().await.unwrap() {
+        if let SwarmEvent::OtherRequest { from, origin, body, reply } =
+            node.events.recv().await.unwrap()
+        {
             assert_eq!(origin, Some([127, 0, 0, 1].into()));
             return (from, body, reply);
         }
     }
 }
 
-fn ask(node: &Node, of: PeerId, body: &'static [u8]) -> tokio::task::JoinHandle<Result<Bytes, RequestError>> {
+fn ask(
+    node: &Node,
+    of: PeerId,
+    body: &'static [u8],
+) -> tokio::task::JoinHandle<Result<Bytes, RequestError>> {
     let handle = node.handle.clone();
     tokio::spawn(async move { handle.request(of, Bytes::from_static(body), LIMIT).await })
 }
@@ -33,7 +39,11 @@ impl Admission for Late {
     }
 
     fn judge(&self, challenge: &Challenge, proof: &[u8]) -> Result<PeerRole, String> {
-        if self.0.swap(true, Ordering::Relaxed) { Claim("").judge(challenge, proof) } else { Ok(PeerRole::Other) }
+        if self.0.swap(true, Ordering::Relaxed) {
+            Claim("").judge(challenge, proof)
+        } else {
+            Ok(PeerRole::Other)
+        }
     }
 }
 
@@ -45,7 +55,8 @@ async fn a_denied_connection_swallows_no_later_request() {
     // libp2p uses a peer's connections in turn.
     for _ in 0..4 {
         let asked = ask(&follower, member.id(), b"question");
-        let (_, body, reply) = tokio::time::timeout(LIMIT, next_request(&mut member)).await.unwrap();
+        let (_, body, reply) =
+            tokio::time::timeout(LIMIT, next_request(&mut member)).await.unwrap();
         reply.send(body).unwrap();
         assert_eq!(asked.await.unwrap().unwrap(), "question");
     }
@@ -59,8 +70,8 @@ async fn a_member_that_asks_in_both_ways_gets_each_answer() {
     let echo = async {
         let mut open = Vec::new();
         while open.len() < 2 {
-            if let SwarmEvent::Request { body, reply, .. } | SwarmEvent::OtherRequest { body, reply, .. } =
-                b.events.recv().await.unwrap()
+            if let SwarmEvent::Request { body, reply, .. }
+            | SwarmEvent::OtherRequest { body, reply, .. } = b.events.recv().await.unwrap()
             {
                 open.push((reply, body));
             }
@@ -71,7 +82,10 @@ async fn a_member_that_asks_in_both_ways_gets_each_answer() {
     };
     let as_member = a.handle.request(peer, "member".into(), LIMIT);
     let as_other = a.handle.request_as_other(peer, "other".into(), LIMIT);
-    assert_eq!(tokio::join!(as_member, as_other, echo), (Ok("member".into()), Ok("other".into()), ()));
+    assert_eq!(
+        tokio::join!(as_member, as_other, echo),
+        (Ok("member".into()), Ok("other".into()), ())
+    );
 }
 
 #[tokio::test]
@@ -118,13 +132,21 @@ async fn requests_that_wait_keep_no_other_peer_out() {
         reply.send(body).unwrap();
         assert_eq!(again.await.unwrap().unwrap(), "again");
     }
-    let long = others[0].handle.request(b.id(), Bytes::from(vec![0; OTHER_REQUEST_BYTES_MAX + 1]), LIMIT).await;
-    assert!(matches!(long, Err(RequestError::TooLarge { max: OTHER_REQUEST_BYTES_MAX, .. })), "{long:?}");
+    let long = others[0]
+        .handle
+        .request(b.id(), Bytes::from(vec![0; OTHER_REQUEST_BYTES_MAX + 1]), LIMIT)
+        .await;
+    assert!(
+        matches!(long, Err(RequestError::TooLarge { max: OTHER_REQUEST_BYTES_MAX, .. })),
+        "{long:?}"
+    );
     // It has no other way to be heard, and hears nothing.
     others[0].handle.send(b.id(), Bytes::from_static(b"not heard")).unwrap();
     others[0].handle.publish("t", Bytes::from_static(b"not heard")).unwrap();
     a.handle.publish("t", Bytes::from_static(b"news")).unwrap();
-    while !matches!(b.events.recv().await.unwrap(), SwarmEvent::Gossip { body, .. } if body == "news") {}
+    while !matches!(b.events.recv().await.unwrap(), SwarmEvent::Gossip { body, .. } if body == "news")
+    {
+    }
     assert_eq!((others[0].handle.subscribers("t"), b.handle.stats().messages_received), (0, 0));
     assert_eq!(others[0].handle.connected(), [b.id()], "one connection for all of it");
 }

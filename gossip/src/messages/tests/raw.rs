@@ -1,4 +1,5 @@
-//! A peer that writes streams of messages by hand: libp2p's request-response opens the streams and lets us write any bytes.
+//! A peer that writes streams of messages by hand: libp2p's request-response opens the streams and
+//! lets us write any bytes.
 
 use std::{io, sync::Arc};
 
@@ -30,16 +31,29 @@ impl exchange::Codec for Codec {
     type Request = Script;
     type Response = ();
 
-    async fn read_request<T: AsyncRead + Unpin + Send>(&mut self, _: &StreamProtocol, _: &mut T) -> io::Result<Script> {
+    async fn read_request<T: AsyncRead + Unpin + Send>(
+        &mut self,
+        _: &StreamProtocol,
+        _: &mut T,
+    ) -> io::Result<Script> {
         Err(io::ErrorKind::Unsupported.into())
     }
 
     /// Waits until the node has ended the stream.
-    async fn read_response<T: AsyncRead + Unpin + Send>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<()> {
+    async fn read_response<T: AsyncRead + Unpin + Send>(
+        &mut self,
+        _: &StreamProtocol,
+        io: &mut T,
+    ) -> io::Result<()> {
         io.read_to_end(&mut Vec::new()).await.map(drop)
     }
 
-    async fn write_request<T>(&mut self, _: &StreamProtocol, io: &mut T, script: Script) -> io::Result<()>
+    async fn write_request<T>(
+        &mut self,
+        _: &StreamProtocol,
+        io: &mut T,
+        script: Script,
+    ) -> io::Result<()>
     where
         T: AsyncWrite + Unpin + Send,
     {
@@ -77,20 +91,28 @@ impl Raw {
     }
 
     async fn start(config: SwarmConfig, to: &PeerAddr) -> Self {
-        let protocol = StreamProtocol::try_from_owned(format!("{}/messages", network().prefix())).unwrap();
+        let protocol =
+            StreamProtocol::try_from_owned(format!("{}/messages", network().prefix())).unwrap();
         let settings = exchange::Config::default().with_max_concurrent_streams(1_000);
-        let behaviour =
-            exchange::Behaviour::with_codec(Codec, [(protocol, exchange::ProtocolSupport::Outbound)], settings);
+        let behaviour = exchange::Behaviour::with_codec(
+            Codec,
+            [(protocol, exchange::ProtocolSupport::Outbound)],
+            settings,
+        );
         let id = config.keypair.public().to_peer_id();
         let shared = Arc::new(Shared::new(id, Vec::new(), false, config.limits.clone()));
         let transport = transport(&config, 1_000, &shared).unwrap();
         let settings = swarm::Config::with_tokio_executor().with_idle_connection_timeout(LIMIT);
         let mut swarm = Swarm::new(transport, behaviour, id, settings);
-        swarm.dial(DialOpts::unknown_peer_id().address(to.addr.clone()).allocate_new_port().build()).unwrap();
+        swarm
+            .dial(DialOpts::unknown_peer_id().address(to.addr.clone()).allocate_new_port().build())
+            .unwrap();
         loop {
             match swarm.select_next_some().await {
                 Happened::ConnectionEstablished { .. } => break,
-                Happened::OutgoingConnectionError { error, .. } => panic!("cannot connect: {error:?}"),
+                Happened::OutgoingConnectionError { error, .. } => {
+                    panic!("cannot connect: {error:?}")
+                }
                 _ => {}
             }
         }
@@ -99,7 +121,8 @@ impl Raw {
         Self { id, scripts }
     }
 
-    /// Writes the bytes on a stream of their own, ends it, and waits until the node has ended it too.
+    /// Writes the bytes on a stream of their own, ends it, and waits until the node has ended it
+    /// too.
     pub(crate) async fn write(&self, bytes: &[u8]) {
         let (tell, told) = oneshot::channel();
         self.scripts.send((Script { bytes: bytes.to_vec(), leave: false }, tell)).unwrap();
@@ -108,7 +131,9 @@ impl Raw {
 
     /// Writes the bytes on a stream of their own and leaves it open.
     pub(crate) fn leave(&self, bytes: &[u8]) {
-        self.scripts.send((Script { bytes: bytes.to_vec(), leave: true }, oneshot::channel().0)).unwrap();
+        self.scripts
+            .send((Script { bytes: bytes.to_vec(), leave: true }, oneshot::channel().0))
+            .unwrap();
     }
 }
 
@@ -128,7 +153,10 @@ async fn serve(
             event = swarm.select_next_some() => event,
         };
         if let Happened::Behaviour(
-            exchange::Event::Message { message: exchange::Message::Response { request_id, .. }, .. }
+            exchange::Event::Message {
+                message: exchange::Message::Response { request_id, .. },
+                ..
+            }
             | exchange::Event::OutboundFailure { request_id, .. },
         ) = event
         {

@@ -1,4 +1,5 @@
-//! What the network has done in the last minutes. Nodes report it from memory, and nothing proves it.
+//! What the network has done in the last minutes. Nodes report it from memory, and nothing proves
+//! it.
 
 use super::Readiness;
 use crate::wire::{AddressText, Decimal, Hex32, ShardWord};
@@ -16,7 +17,8 @@ pub const STEPS_MAX: u16 = 60;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ActivityQuery {
-    /// One shard; absent for the whole network or, if that is larger, the triangle of 27 shards that this node is in.
+    /// One shard; absent for the whole network or, if that is larger, the triangle of 27 shards
+    /// that this node is in.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shard: Option<ShardWord>,
 }
@@ -51,7 +53,8 @@ pub struct ActivityStep {
     pub payments: Decimal<u64>,
     /// Operations that have run.
     pub operations: Decimal<u64>,
-    /// Payments whose time to `final` is known. It is not if their gateway has restarted or does not answer.
+    /// Payments whose time to `final` is known. It is not if their gateway has restarted or does
+    /// not answer.
     pub timed: Decimal<u64>,
     /// Their mean time to `final`, microseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -117,11 +120,13 @@ pub struct BusyObject {
     /// Address of its owner. Absent for built-in objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub owner: Option<AddressText>,
-    /// Its operations in the last five minutes. A shard counts those of up to 1024 objects in each step.
+    /// Its operations in the last five minutes. A shard counts those of up to 1024 objects in each
+    /// step.
     pub operations: Decimal<u64>,
 }
 
-/// A shard as one of its replicas sees it. Payments, operations, fuel and bytes are those of the last step that is over.
+/// A shard as one of its replicas sees it. Payments, operations, fuel and bytes are those of the
+/// last step that is over.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ShardStatus {
     /// The shard.
@@ -155,8 +160,9 @@ pub struct Timing {
     /// The stamp of the payment's batch, microseconds since 1970. Absent while it is in none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time_us: Option<Decimal<u64>>,
-    /// Microseconds from its arrival at its gateway until it was final there. That includes any wait for funds or for an earlier seq, but not
-    /// the way between client and gateway. A gateway remembers this for its last 50000 payments, until it stops.
+    /// Microseconds from its arrival at its gateway until it was final there. That includes any
+    /// wait for funds or for an earlier seq, but not the way between client and gateway. A gateway
+    /// remembers this for its last 50000 payments, until it stops.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub final_us: Option<Decimal<u64>>,
 }

@@ -21,8 +21,9 @@ pub struct ByIds {
 /// Reply of `smt_getTransactions`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Transactions {
-    /// One record per id, in the order of the request; null if the payer is not in this node's shard, or the
-    /// payment is unknown there. Payments of epochs before `first_epoch` of `smt_nodeInfo` may be deleted.
+    /// One record per id, in the order of the request; null if the payer is not in this node's
+    /// shard, or the payment is unknown there. Payments of epochs before `first_epoch` of
+    /// `smt_nodeInfo` may be deleted.
     pub transactions: Vec<Option<Transaction>>,
 }
 
@@ -67,8 +68,8 @@ pub struct Counters {
 pub struct StagesEvent {
     /// The stage.
     pub stage: Stage,
-    /// For `snapshotted`, `credited` and `void`, the epoch of the cut. For `final`, the epoch in which the payments
-    /// are final. Otherwise null.
+    /// For `snapshotted`, `credited` and `void`, the epoch of the cut. For `final`, the epoch in
+    /// which the payments are final. Otherwise null.
     pub epoch: Option<Decimal<u64>>,
     /// Ids of the payments, at most 1024.
     pub ids: Vec<Hex32>,

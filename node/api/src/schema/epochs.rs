@@ -15,7 +15,8 @@ pub struct EpochsQuery {
     /// How many rows of that epoch to leave out, because an earlier reply had them; by default 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub skip: Option<u32>,
-    /// How long to wait if the shard has not reached that epoch yet, in milliseconds. The reply is empty after that time.
+    /// How long to wait if the shard has not reached that epoch yet, in milliseconds. The reply is
+    /// empty after that time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_ms: Option<u32>,
 }
@@ -25,7 +26,8 @@ pub struct EpochsQuery {
 pub struct EpochRows {
     /// The payments that the shard's keys and objects have made.
     pub payments: Vec<PaymentRow>,
-    /// The payments that have arrived from other shards. Each is also among the `payments` of its payer's shard, with the same id.
+    /// The payments that have arrived from other shards. Each is also among the `payments` of its
+    /// payer's shard, with the same id.
     pub credits: Vec<PaymentRow>,
     /// The seqs that were passed without a payment.
     pub voids: Vec<VoidRow>,
@@ -76,7 +78,8 @@ pub struct PaymentRow {
     pub amount: Decimal<u64>,
     /// What the payer has paid beside the amount.
     pub fee: Decimal<u64>,
-    /// The memo. An answer has the method's result here, in CBOR, and a refusal has its kind, in UTF-8.
+    /// The memo. An answer has the method's result here, in CBOR, and a refusal has its kind, in
+    /// UTF-8.
     pub memo: HexBytes,
 }
 
@@ -91,7 +94,8 @@ pub struct VoidRow {
     pub seq: Decimal<u64>,
 }
 
-/// An operation that has run. The history commits to neither its gas nor its log lines, so the row does not have them.
+/// An operation that has run. The history commits to neither its gas nor its log lines, so the row
+/// does not have them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OperationRow {
     /// The shard.
@@ -107,7 +111,8 @@ pub struct OperationRow {
     /// The object. It is absent for a delivery that has refused waiting messages.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object: Option<AddressText>,
-    /// The key that has signed it. It is absent for a message, a reply or a scheduled call, and so are `method` and `arguments`.
+    /// The key that has signed it. It is absent for a message, a reply or a scheduled call, and so
+    /// are `method` and `arguments`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller: Option<AddressText>,
     /// The id of the method.

@@ -5,12 +5,14 @@ use crate::wire::{AddressText, Decimal, HexBytes};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Reply of `smt_getGas`. On a network without prices, the balance is always 0 and nothing needs it.
+/// Reply of `smt_getGas`. On a network without prices, the balance is always 0 and nothing needs
+/// it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct GasInfo {
     /// Address of the object or key.
     pub address: AddressText,
-    /// Whose balance and rates these are. That is the address itself, unless it is an object that uses the gas of its first ancestor.
+    /// Whose balance and rates these are. That is the address itself, unless it is an object that
+    /// uses the gas of its first ancestor.
     pub sponsor: AddressText,
     /// The gas that is left.
     pub balance: Decimal<u64>,
@@ -20,7 +22,8 @@ pub struct GasInfo {
     pub member_rate: Decimal<u64>,
     /// The same for all its guests together.
     pub guests_rate: Decimal<u64>,
-    /// The most that a guest's call may cost now. Guests' calls are accepted only while this is at least 64,000,000.
+    /// The most that a guest's call may cost now. Guests' calls are accepted only while this is at
+    /// least 64,000,000.
     pub guests_allowance: Decimal<u64>,
     /// Whether some of the object's scheduled calls wait for a refill.
     pub waits_for_gas: bool,
@@ -52,7 +55,8 @@ pub struct Simulation {
     pub error: Option<RpcError>,
     /// The fuel that it has used.
     pub fuel: Decimal<u64>,
-    /// The gas that it would cost on a network with prices, as the first operation of a lane. Later ones cost a little less.
+    /// The gas that it would cost on a network with prices, as the first operation of a lane. Later
+    /// ones cost a little less.
     pub gas: Decimal<u64>,
     /// What that gas costs in base units, rounded up. Absent on a network without prices.
     #[serde(skip_serializing_if = "Option::is_none")]

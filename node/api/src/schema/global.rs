@@ -22,10 +22,12 @@ pub struct ProofStatus {
     /// Sum of the epochs of all shards in its newest proof.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epochs: Option<Decimal<u128>>,
-    /// Time of the oldest header in that proof, microseconds since 1970. Absent while that is a header of the genesis.
+    /// Time of the oldest header in that proof, microseconds since 1970. Absent while that is a
+    /// header of the genesis.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time_us: Option<Decimal<u64>>,
-    /// Proofs that it has accepted from provers since its start. Those from other replicas do not count.
+    /// Proofs that it has accepted from provers since its start. Those from other replicas do not
+    /// count.
     pub submitted: Decimal<u64>,
     /// When it has accepted the last of them, microseconds since 1970.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -38,19 +40,21 @@ pub struct ProofStatus {
 pub struct TriangleProofQuery {
     /// The triangle; `root` is the whole network.
     pub triangle: ShardWord,
-    /// The reply is the last proof up to this round, or else the first one after it. Default: the newest proof.
+    /// The reply is the last proof up to this round, or else the first one after it. Default: the
+    /// newest proof.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub round: Option<Decimal<u64>>,
 }
 
-/// The proof of a triangle: the request of `smt_submitTriangleProof`, and the reply of `smt_getTriangleProof`. Its claim follows from
-/// `headers` or `parts`.
+/// The proof of a triangle: the request of `smt_submitTriangleProof`, and the reply of
+/// `smt_getTriangleProof`. Its claim follows from `headers` or `parts`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TriangleProof {
     /// The triangle; `root` is the whole network.
     pub triangle: ShardWord,
-    /// The proof round in which it stands for the triangle. A network that one `Step` covers ignores it, and replies with 0.
+    /// The proof round in which it stands for the triangle. A network that one `Step` covers
+    /// ignores it, and replies with 0.
     pub round: Decimal<u64>,
     /// The Groth16 proof, 128 bytes.
     pub proof: HexBytes,
@@ -80,7 +84,8 @@ pub struct StatePartsQuery {
 /// Reply of `smt_getStateParts`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct StatePartsReply {
-    /// The canonical bytes whose digest is the header's state root. Absent if the replica does not remember that epoch.
+    /// The canonical bytes whose digest is the header's state root. Absent if the replica does not
+    /// remember that epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub parts: Option<HexBytes>,
 }
@@ -90,7 +95,8 @@ pub struct StatePartsReply {
 pub struct PaymentProof {
     /// Epoch of the cut of the payer's shard that has the payment.
     pub epoch: Decimal<u64>,
-    /// The newest global proof with this payment's path from the proven root, at most 4 KB: a file for `smt-node light verify`.
+    /// The newest global proof with this payment's path from the proven root, at most 4 KB: a file
+    /// for `smt-node light verify`.
     pub light: HexBytes,
 }
 
@@ -109,8 +115,8 @@ pub struct LinkQuery {
 /// Reply of `smt_getLink`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Link {
-    /// The link. Insert it into the later file after the first 326 bytes, for `smt-node light verify --after`. Empty if
-    /// both epochs are the same.
+    /// The link. Insert it into the later file after the first 326 bytes, for
+    /// `smt-node light verify --after`. Empty if both epochs are the same.
     pub link: HexBytes,
 }
 
@@ -125,6 +131,7 @@ pub struct HandOversQuery {
 /// Reply of `smt_getHandOvers`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HandOvers {
-    /// The canonical hand-overs from genesis on, oldest first; none if the committee of genesis still serves.
+    /// The canonical hand-overs from genesis on, oldest first; none if the committee of genesis
+    /// still serves.
     pub hand_overs: Vec<HexBytes>,
 }

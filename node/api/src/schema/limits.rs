@@ -4,7 +4,8 @@ use crate::wire::{AddressText, Decimal};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The present budgets of the node's shard, which its operators can change, and the prices of the genesis.
+/// The present budgets of the node's shard, which its operators can change, and the prices of the
+/// genesis.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LimitsInfo {
     /// Fuel that all objects of a shard use together in a second.
@@ -25,7 +26,8 @@ pub struct PricesInfo {
     pub gas_per_fee: Decimal<u64>,
     /// The account that collects the fees of this node's shard.
     pub fee_account: AddressText,
-    /// The deposit for a unit of storage in an empty shard. It doubles with each sixteenth of `units_max` that is in use.
+    /// The deposit for a unit of storage in an empty shard. It doubles with each sixteenth of
+    /// `units_max` that is in use.
     pub unit_price: Decimal<u64>,
     /// Units of storage that a shard has.
     pub units_max: u32,

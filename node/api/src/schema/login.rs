@@ -25,9 +25,11 @@ pub struct LoginChallenge {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Will {
-    /// A name of your choice, 1 to 64 bytes. The will replaces the connection's will of the same name.
+    /// A name of your choice, 1 to 64 bytes. The will replaces the connection's will of the same
+    /// name.
     pub name: String,
-    /// The canonical bytes of the signed operation, at most 1024. Without them, the will is withdrawn.
+    /// The canonical bytes of the signed operation, at most 1024. Without them, the will is
+    /// withdrawn.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operation: Option<HexBytes>,
 }

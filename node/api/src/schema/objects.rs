@@ -21,7 +21,8 @@ pub const SCHEDULED_LISTED_MAX: usize = 100;
 pub struct SubmitOperation {
     /// The canonical bytes of the signed operation.
     pub operation: HexBytes,
-    /// How long to wait, in milliseconds, at most 60000. Default 5000. After that, the error is `timeout`. The operation may still run: send the same bytes again.
+    /// How long to wait, in milliseconds, at most 60000. Default 5000. After that, the error is
+    /// `timeout`. The operation may still run: send the same bytes again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_ms: Option<u32>,
 }
@@ -37,8 +38,8 @@ pub struct OperationResult {
     pub ordinal: Decimal<u64>,
     /// The method's return value, in CBOR.
     pub answer: HexBytes,
-    /// True if the object pays for the caller as a [guest](rpc.md#calls-of-guests); otherwise absent. A guest gains nothing by sending a
-    /// lane's next call before this reply.
+    /// True if the object pays for the caller as a [guest](rpc.md#calls-of-guests); otherwise
+    /// absent. A guest gains nothing by sending a lane's next call before this reply.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub guest: Option<bool>,
 }
@@ -74,7 +75,8 @@ pub struct OperationsQuery {
     /// The first ordinal wanted. Default 0, the first operation ever.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<Decimal<u64>>,
-    /// Asks for the operations below this ordinal, newest first. 18446744073709551615 begins with the newest.
+    /// Asks for the operations below this ordinal, newest first. 18446744073709551615 begins with
+    /// the newest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub before: Option<Decimal<u64>>,
     /// Number of operations, 1 to 100. Default 100.
@@ -93,7 +95,8 @@ pub struct OperationRecord {
     pub ordinal: Decimal<u64>,
     /// What has caused it.
     pub origin: Origin,
-    /// Address of the signer, of the sender of the message or reply, or of the calling object. For a scheduled call, the object itself.
+    /// Address of the signer, of the sender of the message or reply, or of the calling object. For
+    /// a scheduled call, the object itself.
     pub caller: AddressText,
     /// The lane of a signed operation.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -130,7 +133,8 @@ pub struct OperationRecord {
     /// Payments, messages and replies that it has sent, in order. They leave with its cut.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sent: Option<Vec<Sent>>,
-    /// The gas that it has cost, including its postage and what was prepaid. Absent on a network without prices, and for the origin `call`.
+    /// The gas that it has cost, including its postage and what was prepaid. Absent on a network
+    /// without prices, and for the origin `call`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub gas: Option<Decimal<u64>>,
     /// `caller` if a signed operation names its caller as the payer; otherwise absent.
@@ -142,27 +146,35 @@ impl OperationRecord {
     /// Bytes of all its parts that a program can make long, about.
     #[must_use]
     pub fn bytes(&self) -> usize {
-        let events = self.events.iter().flatten().flat_map(|event| [128, event.name.len(), event.value.0.len()]);
-        let (log, sent) = (self.log.iter().flatten().map(String::len), self.sent.iter().flatten().map(|_| 256));
+        let events = self
+            .events
+            .iter()
+            .flatten()
+            .flat_map(|event| [128, event.name.len(), event.value.0.len()]);
+        let (log, sent) =
+            (self.log.iter().flatten().map(String::len), self.sent.iter().flatten().map(|_| 256));
         let answer = self.answer.iter().map(|answer| answer.0.len());
         events.chain(log).chain(sent).chain(answer).chain([self.arguments.0.len()]).sum()
     }
 }
 
 /// What has caused an operation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Origin {
     /// A caller has signed it.
     Signed,
     /// A plain payment to the object. If the operation has failed, the money goes back.
     Payment,
-    /// A message that names a method, from an object or with the money of a key. If the operation has failed, the money goes back.
+    /// A message that names a method, from an object or with the money of a key. If the operation
+    /// has failed, the money goes back.
     Message,
     /// The reply to a message of this object. If the operation has failed, the reply stays pending.
     Reply,
-    /// It has begun at another object, and has called or created this one. The record has only this object's events, and neither arguments
-    /// nor an answer.
+    /// It has begun at another object, and has called or created this one. The record has only this
+    /// object's events, and neither arguments nor an answer.
     Call,
     /// The object has scheduled it.
     Schedule,
@@ -195,7 +207,8 @@ pub struct OutcomeQuery {
     pub id: Hex32,
     /// Address of the object that it pays.
     pub object: AddressText,
-    /// How long to wait, in milliseconds, at most 60000. Default 5000. After that, the error is `timeout`.
+    /// How long to wait, in milliseconds, at most 60000. Default 5000. After that, the error is
+    /// `timeout`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_ms: Option<u32>,
 }
@@ -216,7 +229,8 @@ pub struct MessageOutcome {
 /// Why a message has had no effect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Refusal {
-    /// The program's word, or [one of the network's](../build/money-and-messages.md#when-a-message-fails).
+    /// The program's word, or [one of the
+    /// network's](../build/money-and-messages.md#when-a-message-fails).
     pub kind: String,
     /// An explanation for people.
     pub text: String,
@@ -226,13 +240,15 @@ pub struct Refusal {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RecordQuery {
-    /// Id of an operation, or of an entry in an account's history that no key of this shard has signed.
+    /// Id of an operation, or of an entry in an account's history that no key of this shard has
+    /// signed.
     pub id: Hex32,
     /// Address of the operation's object, or of that account.
     pub address: AddressText,
 }
 
-/// A reply whose method has failed. Anybody can run it again with an operation: method 4294967072, arguments `[number]`.
+/// A reply whose method has failed. Anybody can run it again with an operation: method 4294967072,
+/// arguments `[number]`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FailedReply {
     /// The number of the message among those of its sender.
@@ -263,19 +279,22 @@ pub struct ObjectEvent {
 pub struct Operations {
     /// Operations of the object, in order; with `before`, newest first.
     pub operations: Vec<OperationRecord>,
-    /// The ordinal to continue from. If it is the `from` of the request, there is nothing new yet. With `before`, it is the `before` of the
-    /// next page, or 0 if the node has nothing older.
+    /// The ordinal to continue from. If it is the `from` of the request, there is nothing new yet.
+    /// With `before`, it is the `before` of the next page, or 0 if the node has nothing older.
     pub next: Decimal<u64>,
 }
 
 /// How fresh the state for a read must be.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum ReadMode {
-    /// The current state of this replica. Not linearizable, because it may lack operations that other replicas have confirmed, for
-    /// [some seconds at most](rpc.md#how-new-an-answer-is).
+    /// The current state of this replica. Not linearizable, because it may lack operations that
+    /// other replicas have confirmed, for [some seconds at most](rpc.md#how-new-an-answer-is).
     Live,
-    /// Linearizable: the state includes every operation that was confirmed to any client before this call. Costs as much as an operation.
+    /// Linearizable: the state includes every operation that was confirmed to any client before
+    /// this call. Costs as much as an operation.
     Confirmed,
 }
 
@@ -292,8 +311,8 @@ pub struct ReadObject {
     /// How fresh the state must be. Default `live`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub read: Option<ReadMode>,
-    /// The ordinal of an earlier answer, so that the client never reads an older state. If this replica has not run that operation within
-    /// a second, the error is `behind`.
+    /// The ordinal of an earlier answer, so that the client never reads an older state. If this
+    /// replica has not run that operation within a second, the error is `behind`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<Decimal<u64>>,
 }
@@ -333,9 +352,11 @@ pub struct ObjectQuery {
 pub struct ObjectInfo {
     /// Address of the object.
     pub object: AddressText,
-    /// Its interface, as JSON text: name, state and methods with their types. [Host functions](host-functions.md) explains it.
+    /// Its interface, as JSON text: name, state and methods with their types. [Host
+    /// functions](host-functions.md) explains it.
     pub description: String,
-    /// What its program can spend, in base units. Its account also holds money on its way in or out.
+    /// What its program can spend, in base units. Its account also holds money on its way in or
+    /// out.
     pub balance: Decimal<u64>,
     /// Number of pending scheduled calls.
     pub scheduled: u32,
@@ -344,7 +365,8 @@ pub struct ObjectInfo {
     /// The first 20 replies whose methods have failed, among its oldest 10,000 pending messages.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failed_replies: Option<Vec<FailedReply>>,
-    /// Whether its program can never be replaced. If not, its owner can take its money by an upgrade.
+    /// Whether its program can never be replaced. If not, its owner can take its money by an
+    /// upgrade.
     pub sealed: bool,
     /// Hash of its program. Absent for built-in objects.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -358,7 +380,8 @@ pub struct ObjectInfo {
     /// Why its last upgrade has failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub upgrade_error: Option<String>,
-    /// Its scheduled call that has failed last. Absent once a scheduled call of that method has succeeded.
+    /// Its scheduled call that has failed last. Absent once a scheduled call of that method has
+    /// succeeded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub schedule_error: Option<ScheduleError>,
 }
@@ -400,7 +423,8 @@ pub struct ScheduledCall {
 /// Reply of `smt_getScheduledCalls`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ScheduledCalls {
-    /// The next calls, soonest first: at most 100, and about a megabyte. `smt_getObject` has the number of all.
+    /// The next calls, soonest first: at most 100, and about a megabyte. `smt_getObject` has the
+    /// number of all.
     pub calls: Vec<ScheduledCall>,
 }
 
@@ -460,7 +484,8 @@ impl ObjectStateQuery {
 /// An entry of an object's state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct StateEntry {
-    /// Its key: the field's name, a zero byte, and the number of a list's item or the ordered key of a table's row.
+    /// Its key: the field's name, a zero byte, and the number of a list's item or the ordered key
+    /// of a table's row.
     pub key: HexBytes,
     /// Its value in CBOR.
     pub value: HexBytes,

@@ -33,7 +33,9 @@ impl Check for schema::Unsubscribe {}
 
 fn check_timeout(timeout_ms: Option<u32>) -> Result<(), String> {
     match timeout_ms {
-        Some(ms) if ms > TIMEOUT_MS_MAX => Err(format!("timeout_ms is {ms}; at most {TIMEOUT_MS_MAX} is allowed")),
+        Some(ms) if ms > TIMEOUT_MS_MAX => {
+            Err(format!("timeout_ms is {ms}; at most {TIMEOUT_MS_MAX} is allowed"))
+        }
         _ => Ok(()),
     }
 }
@@ -96,7 +98,9 @@ impl Check for schema::SubmitTransactions {
     fn check(&self) -> Result<(), String> {
         match self.payments.len() {
             1..=PAYMENTS_PER_CALL_MAX => check_timeout(self.timeout_ms),
-            count => Err(format!("payments has {count} items; 1 to {PAYMENTS_PER_CALL_MAX} are allowed")),
+            count => {
+                Err(format!("payments has {count} items; 1 to {PAYMENTS_PER_CALL_MAX} are allowed"))
+            }
         }
     }
 }
@@ -143,7 +147,9 @@ impl Check for schema::SimulateQuery {
     fn check(&self) -> Result<(), String> {
         match self.arguments.0.len() {
             0..=MAX_ARGUMENT_BYTES => Ok(()),
-            bytes => Err(format!("arguments has {bytes} bytes; at most {MAX_ARGUMENT_BYTES} are allowed")),
+            bytes => Err(format!(
+                "arguments has {bytes} bytes; at most {MAX_ARGUMENT_BYTES} are allowed"
+            )),
         }
     }
 }
@@ -175,13 +181,21 @@ impl Check for schema::ObjectStateQuery {
 }
 
 fn check_limit(limit: u32, max: u32) -> Result<(), String> {
-    if (1..=max).contains(&limit) { Ok(()) } else { Err(format!("limit is {limit}; 1 to {max} are allowed")) }
+    if (1..=max).contains(&limit) {
+        Ok(())
+    } else {
+        Err(format!("limit is {limit}; 1 to {max} are allowed"))
+    }
 }
 
 impl Check for schema::LinkQuery {
     fn check(&self) -> Result<(), String> {
         let (from, to) = (self.from.0, self.to.0);
-        if from <= to { Ok(()) } else { Err(format!("to is {to}; it must be at least from, which is {from}")) }
+        if from <= to {
+            Ok(())
+        } else {
+            Err(format!("to is {to}; it must be at least from, which is {from}"))
+        }
     }
 }
 
@@ -199,7 +213,9 @@ impl Check for schema::Subscribe {
         }
         let call = (self.method.is_some(), self.arguments.is_some());
         if call != (self.topic == Topic::Answer, self.topic == Topic::Answer) {
-            return Err("topic answer needs method and arguments, and no other topic accepts them".into());
+            return Err(
+                "topic answer needs method and arguments, and no other topic accepts them".into()
+            );
         }
         match (self.topic, given) {
             (Topic::Epochs, (false, false, None))
@@ -207,17 +223,26 @@ impl Check for schema::Subscribe {
             | (Topic::Account | Topic::Object | Topic::Answer, (false, true, None)) => Ok(()),
             (Topic::Stages, (false, false, Some(stages))) => check_stages(stages),
             (Topic::Epochs, _) => Err("topic epochs accepts neither id, address nor stages".into()),
-            (Topic::Transaction, _) => Err("topic transaction needs id and accepts nothing else".into()),
+            (Topic::Transaction, _) => {
+                Err("topic transaction needs id and accepts nothing else".into())
+            }
             (Topic::Object, _) => Err("topic object needs address, and accepts from".into()),
-            (Topic::Answer, _) => Err("topic answer needs address, method and arguments, and accepts patches".into()),
-            (Topic::Account, _) => Err("topic account needs address and accepts nothing else".into()),
+            (Topic::Answer, _) => {
+                Err("topic answer needs address, method and arguments, and accepts patches".into())
+            }
+            (Topic::Account, _) => {
+                Err("topic account needs address and accepts nothing else".into())
+            }
             (Topic::Stages, _) => Err("topic stages needs stages and accepts nothing else".into()),
         }
     }
 }
 
 fn check_stages(stages: &[schema::Stage]) -> Result<(), String> {
-    let twice = stages.iter().enumerate().any(|(place, stage)| stages.iter().take(place).any(|other| other == stage));
+    let twice = stages
+        .iter()
+        .enumerate()
+        .any(|(place, stage)| stages.iter().take(place).any(|other| other == stage));
     if let Some(other) = stages.iter().find(|stage| !STAGES_FOLLOWED.contains(stage)) {
         return Err(format!("stages has {other}, which has no events"));
     }

@@ -35,7 +35,11 @@ pub struct BudgetsInfo {
 
 impl From<Budgets> for BudgetsInfo {
     fn from(Budgets { number, fuel_per_second, bytes_per_second }: Budgets) -> BudgetsInfo {
-        BudgetsInfo { number, fuel_per_second: Decimal(fuel_per_second), bytes_per_second: Decimal(bytes_per_second) }
+        BudgetsInfo {
+            number,
+            fuel_per_second: Decimal(fuel_per_second),
+            bytes_per_second: Decimal(bytes_per_second),
+        }
     }
 }
 
@@ -52,7 +56,8 @@ pub struct Seat {
     pub replica: u8,
     /// Its ed25519 key.
     pub key: Hex32,
-    /// Its operator's name in this node's address book. Absent once the seat has new keys, because the book describes the genesis.
+    /// Its operator's name in this node's address book. Absent once the seat has new keys, because
+    /// the book describes the genesis.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operator: Option<String>,
     /// The first epoch of that key.
@@ -63,11 +68,13 @@ pub struct Seat {
     pub approves: Vec<Change>,
     /// The kinds of evidence that this node has against the seat, under any of its keys.
     pub evidence: Vec<String>,
-    /// Whether it has signed within the last 10 seconds, or five epochs if those are longer. Absent at a follower, which cannot tell.
+    /// Whether it has signed within the last 10 seconds, or five epochs if those are longer. Absent
+    /// at a follower, which cannot tell.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signs: Option<bool>,
-    /// Milliseconds since this node last got a report that the seat has signed. Absent if it has got none under this committee since its
-    /// start. A seat signs once an epoch, and repeats that while its shard lacks a quorum.
+    /// Milliseconds since this node last got a report that the seat has signed. Absent if it has
+    /// got none under this committee since its start. A seat signs once an epoch, and repeats that
+    /// while its shard lacks a quorum.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub silent_ms: Option<Decimal<u64>>,
 }
@@ -114,7 +121,8 @@ pub struct Seats {
     pub seats: Vec<Seat>,
     /// What this node's operator has approved.
     pub approvals: Vec<OwnApproval>,
-    /// The candidates that this node has received a message from in the last few seconds; at most 16.
+    /// The candidates that this node has received a message from in the last few seconds; at
+    /// most 16.
     pub candidates: Vec<SeatCandidate>,
     /// The change that the newest cut has announced. The next cut applies it.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -32,7 +32,8 @@ impl PayerReceiptsQuery {
 /// Reply of `smt_getPayerReceipts`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PayerReceipts {
-    /// The receipts of consecutive seqs, downwards. A short list does not mean that there are no more: ask again from where it ends.
+    /// The receipts of consecutive seqs, downwards. A short list does not mean that there are no
+    /// more: ask again from where it ends.
     pub receipts: Vec<HexBytes>,
     /// If the first seq is void, `receipts` is empty and this proves it.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -20,16 +20,25 @@ fn a_whole_window_replaces_its_pieces() {
     let listing = archive.folder.listing();
     assert_eq!((listing.windows.as_slice(), listing.pieces.len()), (&[window][..], 1));
     assert!(!archive.folder.rescan().unwrap(), "the listing is what the folder has");
-    assert_eq!(archive.folder.read(shard.span()).map(|decided| decided.unwrap().body.payments.len()).sum::<usize>(), 1);
+    assert_eq!(
+        archive
+            .folder
+            .read(shard.span())
+            .map(|decided| decided.unwrap().body.payments.len())
+            .sum::<usize>(),
+        1
+    );
 }
 
 #[test]
 fn a_copy_that_breaks_off_leaves_nothing_behind() {
     let shard = Shard::of(&busy_lab());
-    let (source, copy, span) = (shard.archive(4), shard.empty_archive(), Span { first: 1, last: 4 });
+    let (source, copy, span) =
+        (shard.archive(4), shard.empty_archive(), Span { first: 1, last: 4 });
     let bytes = std::fs::read(source.folder.path(&segment_name(span))).unwrap();
     copy.folder.publish().unwrap();
-    let cut_off = copy.folder.copy(&mut &bytes[..bytes.len() - 40], "a peer", &|_| true, |_| Ok(()));
+    let cut_off =
+        copy.folder.copy(&mut &bytes[..bytes.len() - 40], "a peer", &|_| true, |_| Ok(()));
     assert!(matches!(cut_off, Err(ArchiveError::Invalid { .. })));
     let interrupted = copy.folder.copy(&mut &bytes[..], "a peer", &|_| false, |_| Ok(()));
     assert!(matches!(interrupted, Err(ArchiveError::Interrupted)));
@@ -52,7 +61,8 @@ fn a_segment_of_a_fork_does_not_join_its_neighbours() {
     let archive = shard.empty_archive();
     shard.seal(&archive.folder, Span { first: 1, last: 4 });
     let head = fork.head(Span { first: 5, last: 6 });
-    let added = archive.folder.add(&head, "a peer", &|_| true, |_| unreachable!(), Decided::check_payers);
+    let added =
+        archive.folder.add(&head, "a peer", &|_| true, |_| unreachable!(), Decided::check_payers);
     assert!(matches!(added, Err(ArchiveError::Invalid { flaw: Flaw::Chain(4), .. })));
 }
 
@@ -62,7 +72,10 @@ fn a_file_under_another_name_is_refused() {
     let path = |first| archive.folder.path(&segment_name(Span { first, last: first + 3 }));
     std::fs::copy(path(1), path(5)).unwrap();
     archive.folder.rescan().unwrap();
-    assert!(matches!(archive.folder.segment_of(5), Err(ArchiveError::Invalid { flaw: Flaw::OtherSpan(_), .. })));
+    assert!(matches!(
+        archive.folder.segment_of(5),
+        Err(ArchiveError::Invalid { flaw: Flaw::OtherSpan(_), .. })
+    ));
 }
 
 #[test]
@@ -84,6 +97,9 @@ fn a_time_leads_to_the_last_cut_before_it() {
     let folder = &archive.folder;
     for epoch in shard.span().epochs() {
         let time_us = folder.cut(epoch).unwrap().time_us();
-        assert_eq!([time_us, time_us + 1].map(|time_us| folder.epoch_before(time_us).unwrap()), [epoch - 1, epoch]);
+        assert_eq!(
+            [time_us, time_us + 1].map(|time_us| folder.epoch_before(time_us).unwrap()),
+            [epoch - 1, epoch]
+        );
     }
 }

@@ -44,7 +44,8 @@ fn replay(seeds: std::ops::Range<u64>) {
     assert!(wanted.iter().all(|kind| seen.contains(kind)), "these seeds only have {seen:?}");
 }
 
-/// Archives a shard and compares the result with its store. It adds the kinds of records that it has met to `seen`.
+/// Archives a shard and compares the result with its store. It adds the kinds of records that it
+/// has met to `seen`.
 fn check(shard: &Shard, seen: &mut BTreeSet<&str>) {
     let (archive, all) = (shard.archive(16), shard.span());
     let (folder, mut accounts) = (&archive.folder, BTreeSet::new());
@@ -54,7 +55,10 @@ fn check(shard: &Shard, seen: &mut BTreeSet<&str>) {
         let kinds = [
             ("payments", !body.payments.is_empty()),
             ("credits", body.credits.iter().any(|credit| !shard.address.contains(&credit.payer))),
-            ("payments of objects", body.credits.iter().any(|credit| credit.payer.is_object() && credit.has_money())),
+            (
+                "payments of objects",
+                body.credits.iter().any(|credit| credit.payer.is_object() && credit.has_money()),
+            ),
             ("events", body.outcomes().any(|ran| !ran.events.is_empty())),
             ("gas", postings.iter().any(|posting| posting.reason == Reason::Gas)),
             ("hand-overs", !segment.head().hand_overs.is_empty()),
@@ -62,12 +66,15 @@ fn check(shard: &Shard, seen: &mut BTreeSet<&str>) {
         seen.extend(kinds.into_iter().filter(|(_, is_there)| *is_there).map(|(kind, _)| kind));
         accounts.extend(postings.iter().map(|posting| posting.account));
         let payment = body.payments.last().cloned().map(Record::Payment);
-        let others =
-            [body.credits.last().cloned().map(Record::Credit), body.outcomes().last().cloned().map(Record::Operation)];
+        let others = [
+            body.credits.last().cloned().map(Record::Credit),
+            body.outcomes().last().cloned().map(Record::Operation),
+        ];
         for record in payment.into_iter().chain(others.into_iter().flatten()) {
             let receipt = receipt::receipt(segment.head(), &decided, record.clone()).unwrap();
             assert_eq!(
-                receipt.verify(shard.shape.network.committee(shard.address).unwrap(), &StandInChecker),
+                receipt
+                    .verify(shard.shape.network.committee(shard.address).unwrap(), &StandInChecker),
                 Ok(&record)
             );
         }
@@ -79,7 +86,10 @@ fn check(shard: &Shard, seen: &mut BTreeSet<&str>) {
     check_histories(shard, folder, &accounts);
     let later = Span { first: all.last / 4 + 1, ..all };
     for account in accounts.iter().filter(|account| !account.is_object()).step_by(5) {
-        Statement::make(folder, *account, later, &|_| true).unwrap().verify(&shard.trust()).unwrap();
+        Statement::make(folder, *account, later, &|_| true)
+            .unwrap()
+            .verify(&shard.trust())
+            .unwrap();
     }
 }
 
@@ -88,9 +98,14 @@ fn check_histories(shard: &Shard, folder: &Folder, accounts: &BTreeSet<Address>)
     // The store writes the rows of an epoch some time after its cut.
     let span = Span { first: 1, last: shard.span().last - 3 };
     let (mut reader, mut from_archive) = (HistoryReader::new(&shard.store), BTreeMap::new());
-    let is_in_span = |key: &[u8]| stored::read_history_key(key).is_some_and(|(epoch, ..)| epoch <= Epoch(span.last));
-    let rows = shard.store.rows().filter(|(column, key, _)| *column == Column::History && is_in_span(key));
-    let from_store = BTreeMap::from_iter(rows.map(|(_, key, value)| (key.to_vec(), reader.entry(key, value).unwrap())));
+    let is_in_span = |key: &[u8]| {
+        stored::read_history_key(key).is_some_and(|(epoch, ..)| epoch <= Epoch(span.last))
+    };
+    let rows =
+        shard.store.rows().filter(|(column, key, _)| *column == Column::History && is_in_span(key));
+    let from_store = BTreeMap::from_iter(
+        rows.map(|(_, key, value)| (key.to_vec(), reader.entry(key, value).unwrap())),
+    );
     for decided in folder.read(span).map(Result::unwrap) {
         from_archive.extend(accounts.iter().flat_map(|account| archived(&decided, account)));
     }

@@ -6,7 +6,8 @@ use smt_archive::{Flaw, Span};
 use smt_types::Amount;
 
 fn statement(shard: &Shard, owner: usize, span: Span) -> Statement {
-    let owner = shard.shape.owners.iter().filter(|owner| owner.shard == shard.address).nth(owner).unwrap();
+    let owner =
+        shard.shape.owners.iter().filter(|owner| owner.shard == shard.address).nth(owner).unwrap();
     Statement::make(&shard.archive(4).folder, owner.address, span, &|_| true).unwrap()
 }
 
@@ -29,10 +30,18 @@ fn any_two_cuts_bound_a_statement() {
     let (all, archive) = (shard.span(), shard.archive(4));
     let account = statement(&shard, 0, all).account;
     let lines = |span| {
-        Statement::make(&archive.folder, account, span, &|_| true).unwrap().verify(&shard.trust()).unwrap().lines.len()
+        Statement::make(&archive.folder, account, span, &|_| true)
+            .unwrap()
+            .verify(&shard.trust())
+            .unwrap()
+            .lines
+            .len()
     };
     for middle in 0..=all.last {
-        assert_eq!(lines(Span { last: middle, ..all }) + lines(Span { first: middle + 1, ..all }), lines(all));
+        assert_eq!(
+            lines(Span { last: middle, ..all }) + lines(Span { first: middle + 1, ..all }),
+            lines(all)
+        );
     }
 }
 
@@ -51,8 +60,14 @@ fn a_statement_with_other_lines_is_refused() {
     };
     for index in 0..whole.lines.len() {
         refuses(edited(&|forged| drop(forged.lines.remove(index))), "a line is left out");
-        refuses(edited(&|forged| forged.lines.insert(index, whole.lines[index].clone())), "a line is repeated");
-        refuses(edited(&|forged| forged.lines[index].path.epoch.0 += 1), "a line has another epoch");
+        refuses(
+            edited(&|forged| forged.lines.insert(index, whole.lines[index].clone())),
+            "a line is repeated",
+        );
+        refuses(
+            edited(&|forged| forged.lines[index].path.epoch.0 += 1),
+            "a line has another epoch",
+        );
         let raise = |forged: &mut Statement| match &mut forged.lines[index].movement {
             Movement::Payment(signed) => signed.payment.amount.0 += 1,
             Movement::Credit(credit) => credit.amount.0 += 1,
@@ -63,8 +78,14 @@ fn a_statement_with_other_lines_is_refused() {
     refuses(edited(&|forged| forged.lines.reverse()), "the lines are in another order");
     refuses(edited(&|forged| forged.dates.clear()), "the dates are not proven");
     let later = statement(&shard, 0, Span { first: 4, ..all });
-    refuses(Statement { opening: later.opening, ..whole.clone() }, "it has lines from before its opening");
+    refuses(
+        Statement { opening: later.opening, ..whole.clone() },
+        "it has lines from before its opening",
+    );
     let other = statement(&shard, 1, all);
-    refuses(Statement { lines: whole.lines.clone(), ..other.clone() }, "it has the lines of another account");
+    refuses(
+        Statement { lines: whole.lines.clone(), ..other.clone() },
+        "it has the lines of another account",
+    );
     assert!(Statement { account: other.account, ..whole }.verify(&trust).is_err());
 }

@@ -32,7 +32,11 @@ pub(crate) struct Archive {
 impl Shard {
     /// The shard of a lab's first replica.
     pub(crate) fn of(lab: &Lab) -> Shard {
-        Shard { shape: lab.shape.clone(), address: lab.places[0].id.shard, store: lab.places[0].store.clone() }
+        Shard {
+            shape: lab.shape.clone(),
+            address: lab.places[0].id.shard,
+            store: lab.places[0].store.clone(),
+        }
     }
 
     pub(crate) fn trust(&self) -> Trust {
@@ -41,7 +45,8 @@ impl Shard {
 
     /// All epochs up to the last certified one.
     pub(crate) fn span(&self) -> Span {
-        let executed = (1..).take_while(|epoch| stored::own_header(&self.store, Epoch(*epoch)).is_some());
+        let executed =
+            (1..).take_while(|epoch| stored::own_header(&self.store, Epoch(*epoch)).is_some());
         Span {
             first: 1,
             last: executed
@@ -61,16 +66,21 @@ impl Shard {
 
     pub(crate) fn empty_archive(&self) -> Archive {
         let dir = tempfile::tempdir().unwrap();
-        let folder = Folder::open(dir.path(), Arc::new(self.shape.genesis.clone()), Arc::new(self.trust())).unwrap();
+        let folder =
+            Folder::open(dir.path(), Arc::new(self.shape.genesis.clone()), Arc::new(self.trust()))
+                .unwrap();
         Archive { dir, folder }
     }
 
     pub(crate) fn seal(&self, folder: &Folder, span: Span) {
         let frame_of = |expected: &Expected<'_>| Ok(Frame::pack(&self.body(expected.epoch())));
-        folder.add(&self.head(span), "the store", &|_| true, frame_of, Decided::check_payers).unwrap();
+        folder
+            .add(&self.head(span), "the store", &|_| true, frame_of, Decided::check_payers)
+            .unwrap();
     }
 
-    /// An archive of all epochs. `length` is the number of epochs in a file, and must divide a window.
+    /// An archive of all epochs. `length` is the number of epochs in a file, and must divide a
+    /// window.
     pub(crate) fn archive(&self, length: u64) -> Archive {
         assert!(WINDOW_EPOCHS.is_multiple_of(length));
         let (archive, all) = (self.empty_archive(), self.span());
@@ -81,14 +91,24 @@ impl Shard {
     }
 }
 
-/// Three shards after a few epochs. The first shard has payments, credits and operations in several of them, a void, and a new seat.
+/// Three shards after a few epochs. The first shard has payments, credits and operations in several
+/// of them, a void, and a new seat.
 pub(crate) fn busy_lab() -> Lab {
     let mut lab = Lab::new(1);
-    let (owners, far) = (Vec::from_iter((0..4).map(|number| lab.owner(0, number))), lab.owner(3, 0));
+    let (owners, far) =
+        (Vec::from_iter((0..4).map(|number| lab.owner(0, number))), lab.owner(3, 0));
     let object = built_in(lab.places[0].id.shard);
     for round in 0..3 {
         for seq in [2 * round, 2 * round + 1] {
-            lab.submit(0, &pay(&owners[0], seq, if seq % 2 == 0 { owners[1].address } else { far.address }, 5 + seq));
+            lab.submit(
+                0,
+                &pay(
+                    &owners[0],
+                    seq,
+                    if seq % 2 == 0 { owners[1].address } else { far.address },
+                    5 + seq,
+                ),
+            );
             lab.submit(3, &pay(&far, seq, owners[0].address, 20 + seq));
             lab.submit(0, &pay(&owners[1], seq, owners[0].address, 30 + seq));
             lab.operate(0, 1 + seq, &add(public_key(4, 0), object, seq, COUNT, 1));

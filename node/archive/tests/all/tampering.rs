@@ -1,4 +1,5 @@
-//! Changing, dropping, adding or reordering anything in a segment is detected, even if the forger mends the checksum.
+//! Changing, dropping, adding or reordering anything in a segment is detected, even if the forger
+//! mends the checksum.
 
 use crate::support::{Shard, busy_lab};
 use borsh::BorshDeserialize;
@@ -22,7 +23,8 @@ impl Forger {
     fn new() -> Forger {
         let shard = Shard::of(&busy_lab());
         let head = shard.head(shard.span());
-        let bodies: Vec<Body> = Expected::all(&head).map(|expected| shard.body(expected.epoch())).collect();
+        let bodies: Vec<Body> =
+            Expected::all(&head).map(|expected| shard.body(expected.epoch())).collect();
         assert!(bodies.iter().any(|body| !body.voids.is_empty()) && !head.hand_overs.is_empty());
         assert!(bodies.iter().any(|body| body.payments.len() > 1 && body.entries.len() > 1));
         assert!(bodies.iter().any(|body| body.credits.len() > 1));
@@ -34,7 +36,9 @@ impl Forger {
     fn verifies(&self, bytes: &[u8]) -> bool {
         std::fs::write(self.file.path(), bytes).unwrap();
         let trust = self.shard.trust();
-        match Segment::open(self.file.path(), &trust).and_then(|segment| segment.verify(&trust, |_| ())) {
+        match Segment::open(self.file.path(), &trust)
+            .and_then(|segment| segment.verify(&trust, |_| ()))
+        {
             Ok(()) => true,
             Err(ArchiveError::Invalid { .. }) => false,
             Err(other) => panic!("a forgery is reported as this: {other}"),
@@ -55,7 +59,8 @@ impl Forger {
     }
 }
 
-/// All lists that differ from `list` by one dropped, repeated or swapped element, or by one of `others` at any position.
+/// All lists that differ from `list` by one dropped, repeated or swapped element, or by one of
+/// `others` at any position.
 fn rearranged<T: Clone + PartialEq>(list: &[T], others: &[T]) -> Vec<Vec<T>> {
     let mut all = Vec::new();
     let mut edit = |change: &dyn Fn(&mut Vec<T>)| {
@@ -73,7 +78,8 @@ fn rearranged<T: Clone + PartialEq>(list: &[T], others: &[T]) -> Vec<Vec<T>> {
     all
 }
 
-/// The values that differ from the one in `bytes` by one bit of one byte, with the offset of that byte.
+/// The values that differ from the one in `bytes` by one bit of one byte, with the offset of that
+/// byte.
 fn flipped<T: BorshDeserialize>(bytes: Vec<u8>) -> impl Iterator<Item = (usize, T)> {
     (0..bytes.len()).filter_map(move |offset| {
         let mut changed = bytes.clone();
@@ -92,7 +98,12 @@ fn any_change_to_the_bytes_of_a_file_is_detected() {
     for offset in 0..bytes.len() {
         let (before, after) = bytes.split_at(offset);
         let changed = [before, &[after[0] ^ (1 << (offset % 8))], &after[1..]].concat();
-        for forged in [changed, before.to_vec(), [before, &after[1..]].concat(), [before, &[0], after].concat()] {
+        for forged in [
+            changed,
+            before.to_vec(),
+            [before, &after[1..]].concat(),
+            [before, &[0], after].concat(),
+        ] {
             assert!(!forger.verifies(&forged), "a change at byte {offset} is accepted");
         }
     }
@@ -108,7 +119,11 @@ fn any_changed_field_of_a_head_is_detected() {
     // A shorter span is a true head too, and the name of the file catches it.
     let accepted = flipped::<Head>(to_bytes(&head))
         .filter(|(_, forged)| forged.span == head.span && forged.verify(&shard.trust()).is_ok());
-    assert_eq!(Vec::from_iter(accepted.map(|(offset, _)| offset)), [0usize; 0], "changes at these bytes are accepted");
+    assert_eq!(
+        Vec::from_iter(accepted.map(|(offset, _)| offset)),
+        [0usize; 0],
+        "changes at these bytes are accepted"
+    );
 }
 
 #[test]
@@ -116,8 +131,11 @@ fn any_changed_field_of_a_body_is_detected() {
     let forger = Forger::new();
     let trust = forger.shard.trust();
     for (expected, body) in Expected::all(&forger.head).zip(&forger.bodies) {
-        let is_accepted = |forged| expected.verify(forged).and_then(|decided| decided.check_payers(&trust)).is_ok();
-        let accepted = flipped::<Body>(to_bytes(body)).filter(|(_, forged)| is_accepted(forged.clone()));
+        let is_accepted = |forged| {
+            expected.verify(forged).and_then(|decided| decided.check_payers(&trust)).is_ok()
+        };
+        let accepted =
+            flipped::<Body>(to_bytes(body)).filter(|(_, forged)| is_accepted(forged.clone()));
         assert_eq!(
             Vec::from_iter(accepted.map(|(offset, _)| offset)),
             [0usize; 0],
@@ -181,7 +199,11 @@ fn a_segment_of_another_shard_is_refused() {
     let lab = busy_lab();
     let (own, other) = (
         Shard::of(&lab),
-        Shard { address: lab.places[3].id.shard, store: lab.places[3].store.clone(), ..Shard::of(&lab) },
+        Shard {
+            address: lab.places[3].id.shard,
+            store: lab.places[3].store.clone(),
+            ..Shard::of(&lab)
+        },
     );
     for first in [1, 3] {
         assert!(other.head(Span { first, last: 4 }).verify(&own.trust()).is_err());

@@ -1,16 +1,20 @@
 //! Valid random programs. `wasm-smith` makes the functions, memory, tables and segments.
 //!
-//! To make a program of them, we import host functions and call them at random places, add a description, and export a function `call` that
-//! calls all others in a loop until the fuel is gone.
+//! To make a program of them, we import host functions and call them at random places, add a
+//! description, and export a function `call` that calls all others in a loop until the fuel is
+//! gone.
 
 use crate::mutate::Random;
 use arbitrary::Unstructured;
-use smt_attacks::binary::{CODE, CUSTOM, EXPORTS, FUNCTIONS, IMPORTS, Sections, TYPES, instructions, number, sized};
+use smt_attacks::binary::{
+    CODE, CUSTOM, EXPORTS, FUNCTIONS, IMPORTS, Sections, TYPES, instructions, number, sized,
+};
 use smt_attacks::{Source, WORK};
 use wasm_smith::Config;
 use wasmparser::{BinaryReader, FuncType, FunctionBody, Operator, Parser, Payload, ValType};
 
-/// Host functions, with their numbers of parameters and whether they return a value. All of these are `i32`.
+/// Host functions, with their numbers of parameters and whether they return a value. All of these
+/// are `i32`.
 const HOST: [(&str, usize, bool); 11] = [
     ("seed", 1, false),
     ("arguments", 1, false),
@@ -66,8 +70,12 @@ fn smithed(random: &mut Random) -> Vec<u8> {
         ..Config::default()
     };
     loop {
-        let bytes: Vec<u8> = (0..64 << random.below(8)).flat_map(|_| random.next().to_le_bytes()).collect();
-        let Ok(module) = wasm_smith::Module::new(config.clone(), &mut Unstructured::new(&bytes)) else { continue };
+        let bytes: Vec<u8> =
+            (0..64 << random.below(8)).flat_map(|_| random.next().to_le_bytes()).collect();
+        let Ok(module) = wasm_smith::Module::new(config.clone(), &mut Unstructured::new(&bytes))
+        else {
+            continue;
+        };
         let module = module.to_bytes();
         // Some have a segment that does not fit.
         let refusal = smt_ledger::objects::describe(&adapted(&module, &mut Random(0))).err();
@@ -81,7 +89,10 @@ fn smithed(random: &mut Random) -> Vec<u8> {
 fn adapted(module: &[u8], random: &mut Random) -> Vec<u8> {
     let mut sections = Sections::of(module);
     let function_type = |sections: &mut Sections, parameters: usize, results: usize| {
-        number(sections.push(TYPES, &[vec![0x60], sized(&vec![I32; parameters]), sized(&vec![I32; results])].concat()))
+        number(sections.push(
+            TYPES,
+            &[vec![0x60], sized(&vec![I32; parameters]), sized(&vec![I32; results])].concat(),
+        ))
     };
     for (name, parameters, returns) in HOST {
         let of = function_type(&mut sections, parameters, returns.into());
@@ -94,13 +105,17 @@ fn adapted(module: &[u8], random: &mut Random) -> Vec<u8> {
     sections.push(CODE, &sized(&driver(module, random)));
     sections.push(EXPORTS, &[sized(b"call"), vec![0], number(call)].concat());
     sections.push(EXPORTS, &[sized(b"memory"), vec![2, 0]].concat());
-    sections.0.push((CUSTOM, Sections::of(&Source::new(&[(WORK, "")]).module()).get(CUSTOM).clone()));
+    sections
+        .0
+        .push((CUSTOM, Sections::of(&Source::new(&[(WORK, "")]).module()).get(CUSTOM).clone()));
     sections.module()
 }
 
-/// A body whose calls allow for the imports, with calls of the host before `percent` of its instructions.
+/// A body whose calls allow for the imports, with calls of the host before `percent` of its
+/// instructions.
 fn with_host(body: &[u8], percent: usize, random: &mut Random) -> Vec<u8> {
-    let mut operators = FunctionBody::new(BinaryReader::new(body, 0)).get_operators_reader().unwrap();
+    let mut operators =
+        FunctionBody::new(BinaryReader::new(body, 0)).get_operators_reader().unwrap();
     let mut code = body[..operators.original_position()].to_vec();
     while !operators.eof() {
         if random.below(100) < percent {
@@ -129,7 +144,9 @@ fn driver(module: &[u8], random: &mut Random) -> Vec<u8> {
     let (mut types, mut functions) = (Vec::<FuncType>::new(), Vec::new());
     for payload in Parser::new(0).parse_all(module) {
         match payload.unwrap() {
-            Payload::TypeSection(all) => types.extend(all.into_iter_err_on_gc_types().map(Result::unwrap)),
+            Payload::TypeSection(all) => {
+                types.extend(all.into_iter_err_on_gc_types().map(Result::unwrap))
+            }
             Payload::FunctionSection(all) => functions.extend(all.into_iter().map(Result::unwrap)),
             _ => {}
         }
@@ -138,7 +155,9 @@ fn driver(module: &[u8], random: &mut Random) -> Vec<u8> {
     for (function, of) in functions.into_iter().enumerate() {
         let of = &types[of as usize];
         let argument = |of: &ValType| match of {
-            ValType::Ref(of) => format!("ref.null {} ", if of.is_func_ref() { "func" } else { "extern" }),
+            ValType::Ref(of) => {
+                format!("ref.null {} ", if of.is_func_ref() { "func" } else { "extern" })
+            }
             number => format!("{number}.const {} ", random.next() as i32 >> random.below(32)),
         };
         code.extend(instructions(&of.params().iter().map(argument).collect::<String>()));

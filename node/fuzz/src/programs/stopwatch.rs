@@ -1,4 +1,5 @@
-//! The CPU time of the running thread. Unlike the wall clock, it stands still while other processes run.
+//! The CPU time of the running thread. Unlike the wall clock, it stands still while other processes
+//! run.
 #![allow(unsafe_code, reason = "the standard library has no such clock")]
 
 /// Nanoseconds since the thread has started.

@@ -33,7 +33,8 @@ fn body(epoch: u64) -> Body {
 /// The valid input of one of these targets.
 pub(crate) fn seed(target: &str) -> Vec<u8> {
     let dir = tempfile::tempdir().unwrap();
-    let folder = Folder::open(dir.path(), Arc::new(shape().genesis.clone()), Arc::new(trust())).unwrap();
+    let folder =
+        Folder::open(dir.path(), Arc::new(shape().genesis.clone()), Arc::new(trust())).unwrap();
     let frame_of = |expected: &Expected<'_>| Ok(Frame::pack(&body(expected.epoch())));
     folder.add(head(), "the store", &|_| true, frame_of, Decided::check_payers).unwrap();
     Balances::at(&folder, SPAN.last, &|_| true).unwrap().save(&folder).unwrap();
@@ -41,7 +42,12 @@ pub(crate) fn seed(target: &str) -> Vec<u8> {
         "segment" => std::fs::read(folder.path(&segment_name(SPAN))).unwrap(),
         "checkpoint" => std::fs::read(folder.path(&checkpoint_name(SPAN.last))).unwrap(),
         "statement" => {
-            let payee = shape().owners.iter().filter(|owner| owner.shard == state().node.shard).nth(1).unwrap();
+            let payee = shape()
+                .owners
+                .iter()
+                .filter(|owner| owner.shard == state().node.shard)
+                .nth(1)
+                .unwrap();
             let statement = Statement::make(&folder, payee.address, SPAN, &|_| true).unwrap();
             // The genesis has a target of its own.
             Statement { genesis: Vec::new(), ..statement }.to_bytes()
@@ -59,7 +65,8 @@ pub(crate) fn segment(bytes: &[u8]) -> Answer {
     }
 }
 
-/// A faulty committee can certify anything, so heads and bodies are also used without being verified.
+/// A faulty committee can certify anything, so heads and bodies are also used without being
+/// verified.
 pub(crate) fn content(bytes: &[u8]) -> Answer {
     let ((head, bodies), trust) = (exact::<(Head, Vec<Body>)>(bytes, usize::MAX)?, trust());
     if let Some(part) = head.slice(Span { first: 2, last: 5 }) {

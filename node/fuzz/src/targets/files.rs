@@ -28,7 +28,12 @@ pub(crate) fn with_file<T>(name: &str, bytes: &[u8], read: impl FnOnce(&Path) ->
     thread_local!(static DIR: tempfile::TempDir = tempfile::tempdir().unwrap());
     DIR.with(|dir| {
         let file = dir.path().join(name);
-        let opened = std::fs::OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&file);
+        let opened = std::fs::OpenOptions::new()
+            .write(true)
+            .create(true)
+            .truncate(true)
+            .mode(0o600)
+            .open(&file);
         opened.unwrap().write_all(bytes).unwrap();
         read(&file)
     })
@@ -36,7 +41,8 @@ pub(crate) fn with_file<T>(name: &str, bytes: &[u8], read: impl FnOnce(&Path) ->
 
 /// An error with its causes, without the file's name.
 fn chain(error: &(dyn std::error::Error + 'static)) -> String {
-    let causes = std::iter::successors(Some(error), |error| error.source()).map(ToString::to_string);
+    let causes =
+        std::iter::successors(Some(error), |error| error.source()).map(ToString::to_string);
     let all = causes.collect::<Vec<_>>().join(": ");
     all.split(' ').filter(|word| !word.contains('/')).collect::<Vec<_>>().join(" ")
 }
@@ -54,14 +60,16 @@ pub(crate) fn genesis(bytes: &[u8]) -> Answer {
 }
 
 pub(crate) fn address_book(bytes: &[u8]) -> Answer {
-    let book = with_file("network.toml", bytes, AddressBook::read).map_err(|error| chain(&error))?;
+    let book =
+        with_file("network.toml", bytes, AddressBook::read).map_err(|error| chain(&error))?;
     let again = with_file("again.toml", book.to_toml().as_bytes(), AddressBook::read);
     assert!(again.is_ok_and(|again| again == book), "what is written is read back");
     Ok(format!("{} replicas", book.places.len()))
 }
 
 pub(crate) fn operator_file(bytes: &[u8]) -> Answer {
-    let operator = with_file("ada.operator", bytes, Operator::read).map_err(|error| chain(&error))?;
+    let operator =
+        with_file("ada.operator", bytes, Operator::read).map_err(|error| chain(&error))?;
     let again = with_file("again.operator", operator.to_toml().as_bytes(), Operator::read);
     assert!(again.is_ok_and(|again| again == operator), "what is written is read back");
     Ok(format!("{} replicas", operator.offers().len()))
@@ -87,24 +95,32 @@ pub(crate) fn identity(bytes: &[u8]) -> Answer {
 
 pub(crate) fn settings(bytes: &[u8]) -> Answer {
     let load = |file: &Path| Layered::<RunSettings>::load(Some(file), Vec::new(), Vec::new());
-    let layered =
-        with_file("node.toml", bytes, load).map_err(|error| chain(&error).chars().take(60).collect::<String>())?;
+    let layered = with_file("node.toml", bytes, load)
+        .map_err(|error| chain(&error).chars().take(60).collect::<String>())?;
     let printed = layered.print(false);
     let again = with_file("again.toml", printed.as_bytes(), load);
-    assert!(again.is_ok_and(|again| again.settings() == layered.settings()), "what is printed is read back");
+    assert!(
+        again.is_ok_and(|again| again.settings() == layered.settings()),
+        "what is printed is read back"
+    );
     Ok("read".to_owned())
 }
 
 pub(crate) fn snapshot(bytes: &[u8]) -> Answer {
     #[allow(clippy::result_large_err, reason = "one a run")]
-    let read = with_file("snapshot", bytes, |file| ShardState::read(file, &shape().network, &CHECKER));
-    read.map(|state| format!("{} accounts", state.ledger.account_count())).map_err(|error| chain(&error))
+    let read =
+        with_file("snapshot", bytes, |file| ShardState::read(file, &shape().network, &CHECKER));
+    read.map(|state| format!("{} accounts", state.ledger.account_count()))
+        .map_err(|error| chain(&error))
 }
 
 pub(crate) fn addresses(bytes: &[u8]) -> Answer {
     let records = Records::new(dev().hash, dev().network.clone(), true);
     let read = with_file("addresses", bytes, |file| records.load(file.parent().unwrap()));
-    read.map(|bad| format!("{bad} bad, {} good", records.page(smt_types::ShardAddress::ROOT, None).len())).map_err(text)
+    read.map(|bad| {
+        format!("{bad} bad, {} good", records.page(smt_types::ShardAddress::ROOT, None).len())
+    })
+    .map_err(text)
 }
 
 /// Moves the file to where `place` says.
@@ -142,12 +158,13 @@ pub(crate) fn store_log(bytes: &[u8]) -> Answer {
     }
 }
 
-/// A column's number, a row's index in it, and another value for that row. The replica starts as the daemon starts it, and looks at
-/// its clock once.
+/// A column's number, a row's index in it, and another value for that row. The replica starts as
+/// the daemon starts it, and looks at its clock once.
 pub(crate) fn store_rows(bytes: &[u8]) -> Answer {
     let [column, index, value @ ..] = bytes else { return Err("no row".to_owned()) };
     let state = state();
-    let row = state.rows.iter().filter(|write| write.column as u8 == *column).nth(usize::from(*index));
+    let row =
+        state.rows.iter().filter(|write| write.column as u8 == *column).nth(usize::from(*index));
     let mut row = row.ok_or("no such row")?.clone();
     row.value = Some(value.to_vec());
     let mut store: Store = state.store.clone();
@@ -157,7 +174,8 @@ pub(crate) fn store_rows(bytes: &[u8]) -> Answer {
     if ledger.epoch() == Epoch(0) || header != Some(ledger.state_root()) {
         return Err("the accounts are not those of the header".to_owned());
     }
-    let config = Config { node: state.node, network: shape().network.clone(), params: Params::default() };
+    let config =
+        Config { node: state.node, network: shape().network.clone(), params: Params::default() };
     let replica = Replica::recover(config, Box::new(StandIn::new(0)), ledger, &store, state.now);
     let mut replica = replica.ok_or("no such replica")?;
     replica.step(state.now + 1_000, Input::Tick, &store, &mut Effects::default());

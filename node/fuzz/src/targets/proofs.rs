@@ -26,7 +26,9 @@ pub(crate) fn proof_file(bytes: &[u8]) -> Answer {
 pub(crate) fn path(bytes: &[u8]) -> Answer {
     let (root, path) = bytes.split_first_chunk::<32>().ok_or("no root")?;
     let shown = smt_verify::verify_path(path, root).map_err(text)?.shown;
-    Ok(shown.account().map_or("a payment".to_owned(), |account| format!("{}", account.entry.is_some())))
+    Ok(shown
+        .account()
+        .map_or("a payment".to_owned(), |account| format!("{}", account.entry.is_some())))
 }
 
 /// Of the first payment of the worked example in `docs/reference/formats.md`.
@@ -57,5 +59,7 @@ pub(crate) fn ptau(bytes: &[u8]) -> Answer {
 }
 
 pub(crate) fn r1cs(bytes: &[u8]) -> Answer {
-    smt_zk::R1cs::read(bytes).map(|r1cs| format!("{} constraints", r1cs.constraints())).map_err(text)
+    smt_zk::R1cs::read(bytes)
+        .map(|r1cs| format!("{} constraints", r1cs.constraints()))
+        .map_err(text)
 }

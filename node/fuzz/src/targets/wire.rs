@@ -31,10 +31,18 @@ pub(crate) fn exact<T: Canonical>(bytes: &[u8], max: usize) -> Result<T, String>
 /// However the bytes are cut, they have the same frames.
 pub(crate) fn multiplexer(bytes: &[u8]) -> Answer {
     let frames = smt_gossip::untrusted::multiplexed(bytes, bytes.len());
-    assert!([1, 7, 12, 13].iter().all(|size| smt_gossip::untrusted::multiplexed(bytes, *size) == frames));
+    assert!(
+        [1, 7, 12, 13]
+            .iter()
+            .all(|size| smt_gossip::untrusted::multiplexed(bytes, *size) == frames)
+    );
     let kinds: std::collections::BTreeSet<_> =
         frames.iter().map(|(kind, flags, _)| (kind.min(&4), flags & 15)).collect();
-    if frames.is_empty() { Err("no frame".to_owned()) } else { Ok(format!("{kinds:?}").replace(char::is_numeric, "")) }
+    if frames.is_empty() {
+        Err("no frame".to_owned())
+    } else {
+        Ok(format!("{kinds:?}").replace(char::is_numeric, ""))
+    }
 }
 
 /// A development network with real keys, as nodes know it.
@@ -57,7 +65,8 @@ pub(crate) fn dev() -> &'static Dev {
         let node = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(0) };
         let signer = Box::new(ReplicaSecrets::development(SEED, node));
         let tag = tag(network.id, hash);
-        let peers = [3, 4].map(|seed| keypair_from_seed(&mut [seed; 32]).unwrap().public().to_peer_id());
+        let peers =
+            [3, 4].map(|seed| keypair_from_seed(&mut [seed; 32]).unwrap().public().to_peer_id());
         Dev {
             authenticator: Authenticator::new(node, signer, hash, network.clone(), peer_book),
             network,
@@ -70,7 +79,8 @@ pub(crate) fn dev() -> &'static Dev {
 
 pub(crate) fn hello(bytes: &[u8]) -> Answer {
     let Dev { tag, authenticator, peers: [local, peer], .. } = dev();
-    smt_gossip::untrusted::hello(bytes, tag, authenticator, *local, *peer).map(|standing| format!("{standing:?}"))
+    smt_gossip::untrusted::hello(bytes, tag, authenticator, *local, *peer)
+        .map(|standing| format!("{standing:?}"))
 }
 
 /// The name of a value's variant.
@@ -91,18 +101,23 @@ fn gate() -> &'static Gate {
 pub(crate) fn message(bytes: &[u8]) -> Answer {
     let message: Message = exact(bytes, MAX_MESSAGE_BYTES)?;
     let kind = variant(&message);
-    gate().message(node_id(1), message).map(|_| kind.clone()).map_err(|refused| format!("{kind}: {refused}"))
+    gate()
+        .message(node_id(1), message)
+        .map(|_| kind.clone())
+        .map_err(|refused| format!("{kind}: {refused}"))
 }
 
 /// What passes the gate is handed to a replica's part in the hierarchy, which must bear it.
 pub(crate) fn hierarchy(bytes: &[u8]) -> Answer {
     let message: hierarchy::Message = exact(bytes, 63 << 10)?;
     let kind = variant(&message);
-    let checked = smt_hierarchy::verify(gate(), message).map_err(|refused| format!("{kind}: {refused}"))?;
+    let checked =
+        smt_hierarchy::verify(gate(), message).map_err(|refused| format!("{kind}: {refused}"))?;
     let [own, from, ..] = shape().shards[..] else { return Err("one shard".to_owned()) };
     let [own, from] = [own, from].map(|shard| NodeId { shard, replica: ReplicaIndex(0) });
     let signer = Box::new(StandIn::new(0));
-    let mut hierarchy = Hierarchy::new(own, shape().network.clone(), signer, Params::new(1_000_000), 2_500_000);
+    let mut hierarchy =
+        Hierarchy::new(own, shape().network.clone(), signer, Params::new(1_000_000), 2_500_000);
     let mut effects = Vec::new();
     hierarchy.step(3_000_001, Input::Message(from, checked), &mut effects);
     hierarchy.step(9_000_000, Input::Tick, &mut effects);
@@ -131,7 +146,8 @@ pub(crate) fn sync_answer(bytes: &[u8]) -> Answer {
 
 pub(crate) fn chunk(bytes: &[u8]) -> Answer {
     let State { head, chunks, .. } = state();
-    let (mut assembly, chunk) = (Assembly::new(head.clone()), exact::<StateChunk>(bytes, MAX_CHUNK_BYTES)?);
+    let (mut assembly, chunk) =
+        (Assembly::new(head.clone()), exact::<StateChunk>(bytes, MAX_CHUNK_BYTES)?);
     assembly.take(&chunk).map_err(text)?;
     for other in chunks.iter().filter(|other| other.tree != chunk.tree) {
         assembly.take(other).map_err(text)?;

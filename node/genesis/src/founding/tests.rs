@@ -14,14 +14,21 @@ fn seeds(seed: u64) -> ReplicaSeeds {
 }
 
 fn operator(name: &str, seeds: &[ReplicaSeeds]) -> String {
-    let replica =
-        |(index, seeds)| (format!("{name}.example:{}", 9400 + 2 * index).parse().unwrap(), ReplicaSecrets::new(seeds));
+    let replica = |(index, seeds)| {
+        (
+            format!("{name}.example:{}", 9400 + 2 * index).parse().unwrap(),
+            ReplicaSecrets::new(seeds),
+        )
+    };
     let replicas: Vec<_> = seeds.iter().enumerate().map(replica).collect();
     Operator::sign(name.parse().unwrap(), &replicas).unwrap().to_toml()
 }
 
 fn address(kind: NetworkKind, shard: usize) -> String {
-    load_account(1, ShardAddress::all(1).nth(shard).unwrap(), 0).public().address().to_bech32(kind.hrp())
+    load_account(1, ShardAddress::all(1).nth(shard).unwrap(), 0)
+        .public()
+        .address()
+        .to_bech32(kind.hrp())
 }
 
 /// Three operators with three replicas each.
@@ -33,8 +40,8 @@ struct Folder {
 impl Folder {
     fn new() -> Folder {
         let description = format!(
-            "name = \"aurora\"\nkind = \"test\"\nshards = 3\nreplicas = 3\noperators = [\"ada\", \"bob\", \"eve\"]\n\
-             faucet = {{ account = \"{}\", balance = 1_000_000_000_000 }}\n",
+            "name = \"aurora\"\nkind = \"test\"\nshards = 3\nreplicas = 3\noperators = [\"ada\", \
+             \"bob\", \"eve\"]\nfaucet = {{ account = \"{}\", balance = 1_000_000_000_000 }}\n",
             address(NetworkKind::Test, 0)
         );
         let folder = Folder { dir: tempfile::tempdir().unwrap(), description };
@@ -54,7 +61,8 @@ impl Folder {
 
     fn build(&self, description: &str) -> Result<Founded, String> {
         self.write("net.toml", description);
-        let description = Description::read(&self.dir.path().join("net.toml")).map_err(|error| chain(&error))?;
+        let description =
+            Description::read(&self.dir.path().join("net.toml")).map_err(|error| chain(&error))?;
         found(&description).map_err(|error| chain(&error))
     }
 
@@ -71,28 +79,43 @@ fn the_network_follows_from_the_content_of_the_files_alone() {
     let (folder, other) = (Folder::new(), Folder::new());
     let founded = folder.build(&folder.description).unwrap();
     let Founded { genesis, book, .. } = &founded;
-    assert_eq!((genesis.kind(), genesis.rules, genesis.faucets.len()), (NetworkKind::Test, Rules::OBJECTS, 1));
+    assert_eq!(
+        (genesis.kind(), genesis.rules, genesis.faucets.len()),
+        (NetworkKind::Test, Rules::OBJECTS, 1)
+    );
     assert!(genesis.limits.prices.is_some());
     book.check(genesis).unwrap();
-    let holders: Vec<&str> = book.holders.values().map(|holder| holder.keys.trim_end_matches(".key")).collect();
-    assert_eq!(holders, ["ada-1", "bob-1", "eve-1", "eve-2", "ada-2", "bob-2", "bob-3", "eve-3", "ada-3"]);
+    let holders: Vec<&str> =
+        book.holders.values().map(|holder| holder.keys.trim_end_matches(".key")).collect();
+    assert_eq!(
+        holders,
+        ["ada-1", "bob-1", "eve-1", "eve-2", "ada-2", "bob-2", "bob-3", "eve-3", "ada-3"]
+    );
     assert_eq!(genesis.committees[1][0], ReplicaSecrets::new(&seeds(31)).public());
     folder.write("book", &book.to_toml());
     assert_eq!(AddressBook::read(&folder.dir.path().join("book")).unwrap(), *book);
 
     // Another order, another file name, and what mail does to a text.
-    other.write("mailed", &format!("\u{feff}# from Ada\n{}", other.read("ada")).replace('\n', "\r\n"));
-    let reordered = other.description.replace("\"ada\", \"bob\", \"eve\"", "\"eve\", \"mailed\", \"bob\"");
+    other.write(
+        "mailed",
+        &format!("\u{feff}# from Ada\n{}", other.read("ada")).replace('\n', "\r\n"),
+    );
+    let reordered =
+        other.description.replace("\"ada\", \"bob\", \"eve\"", "\"eve\", \"mailed\", \"bob\"");
     assert_eq!(other.build(&format!("\u{feff}{reordered}")).unwrap(), founded);
 
     let renamed = folder.build(&folder.description.replace("aurora", "borealis")).unwrap();
-    assert!(renamed.genesis.network != genesis.network && renamed.book.genesis_hash != book.genesis_hash);
+    assert!(
+        renamed.genesis.network != genesis.network
+            && renamed.book.genesis_hash != book.genesis_hash
+    );
 }
 
 #[test]
 fn a_description_cannot_write_on_the_terminal() {
     let folder = Folder::new();
-    let error = folder.refuses(&folder.description.replace("eve", "\\u001b[2Jeve"), &["control character"]);
+    let error =
+        folder.refuses(&folder.description.replace("eve", "\\u001b[2Jeve"), &["control character"]);
     assert!(!error.contains('\u{1b}'));
 }
 
@@ -100,7 +123,9 @@ fn a_description_cannot_write_on_the_terminal() {
 fn a_pool_key_has_to_be_whole_and_strong_enough_for_an_open_network() {
     let folder = Folder::new();
     let (prover, solo) = smt_pool::Prover::solo(folder.dir.path()).unwrap();
-    let with = |file: &std::path::Path| format!("{}pool_key = {:?}\n", folder.description, file.file_name().unwrap());
+    let with = |file: &std::path::Path| {
+        format!("{}pool_key = {:?}\n", folder.description, file.file_name().unwrap())
+    };
     let (Founded { genesis, book, .. }, without) =
         (folder.build(&with(&solo)).unwrap(), folder.build(&folder.description).unwrap());
     let (named, mut file) = (genesis.pool.unwrap(), smt_pool::KeyFile::read(&solo).unwrap());
@@ -108,15 +133,26 @@ fn a_pool_key_has_to_be_whole_and_strong_enough_for_an_open_network() {
     assert_eq!(named.verifying_key, prover.verifying_key().as_bytes());
     assert!(without.genesis.pool.is_none() && without.book.genesis_hash != book.genesis_hash);
 
-    folder.refuses(&format!("closed = true\n{}", with(&solo)), &["a closed network cannot have a pool_key"]);
+    folder.refuses(
+        &format!("closed = true\n{}", with(&solo)),
+        &["a closed network cannot have a pool_key"],
+    );
     let fee_accounts = [0, 1, 2].map(|shard| address(NetworkKind::Value, shard));
-    let money = format!("fee_accounts = {fee_accounts:?}\naccounts = {{ {} = 1000 }}\n# faucet", fee_accounts[0]);
+    let money = format!(
+        "fee_accounts = {fee_accounts:?}\naccounts = {{ {} = 1000 }}\n# faucet",
+        fee_accounts[0]
+    );
     let of_value = with(&solo).replace("\"test\"", "\"value\"").replace("faucet", &money);
     folder.refuses(&of_value, &["pool_key", "made by one person"]);
 
     let development = smt_zk::artefacts::insecure_key(&smt_pool::constraints()).unwrap();
-    let kept = smt_zk::artefacts::keep(folder.dir.path(), "development", &development, &smt_types::crypto::Field::ZERO)
-        .unwrap();
+    let kept = smt_zk::artefacts::keep(
+        folder.dir.path(),
+        "development",
+        &development,
+        &smt_types::crypto::Field::ZERO,
+    )
+    .unwrap();
     folder.refuses(&with(&kept.with_extension("key")), &["pool_key", "the development key"]);
 
     file.0[100_000] ^= 1;
@@ -130,10 +166,12 @@ fn a_pool_key_has_to_be_whole_and_strong_enough_for_an_open_network() {
 fn a_changed_operator_file_is_refused() {
     let folder = Folder::new();
     let (good, other) = (folder.read("bob"), operator("bob", &[seeds(1)]));
-    let line = |text: &str, key: &str| text.lines().find(|line| line.starts_with(key)).unwrap().to_owned();
+    let line =
+        |text: &str, key: &str| text.lines().find(|line| line.starts_with(key)).unwrap().to_owned();
     let parts: Vec<&str> = good.split("[[replica]]").collect();
     let (_, foreign) = other.split_once("[[replica]]").unwrap();
-    let exchanged = ["peer_id", "keys", "signature"].map(|key| good.replace(&line(&good, key), &line(&other, key)));
+    let exchanged = ["peer_id", "keys", "signature"]
+        .map(|key| good.replace(&line(&good, key), &line(&other, key)));
     let edited = [
         good.replace("name = \"bob\"", "name = \"rob\""),
         good.replace("bob.example:9402", "evil.example:9402"),
@@ -154,13 +192,17 @@ fn a_changed_operator_file_is_refused() {
 #[test]
 fn a_key_file_in_the_place_of_a_public_one_is_not_shown() {
     let folder = Folder::new();
-    let keys = KeyFile { node: None, development: false, joins: None, seeds: seeds(1), faucet: None };
+    let keys =
+        KeyFile { node: None, development: false, joins: None, seeds: seeds(1), faucet: None };
     keys.create(&folder.dir.path().join("key")).unwrap();
     let secret = hex::encode(*keys.seeds.identity);
     let errors = [
         folder.refuses(&folder.description.replace("\"bob\"", "\"key\""), &["secret key file"]),
         folder.refuses(&folder.read("key"), &["unknown field"]),
-        folder.refuses(&folder.description.replace(&address(NetworkKind::Test, 0), &secret), &["expected an address"]),
+        folder.refuses(
+            &folder.description.replace(&address(NetworkKind::Test, 0), &secret),
+            &["expected an address"],
+        ),
     ];
     assert!(errors.iter().all(|error| !error.contains(&secret[..16])), "{errors:?}");
 }
@@ -175,10 +217,19 @@ fn what_is_used_twice_is_refused_with_both_users() {
         folder.refuses(&folder.description.replace("\"eve\"", "\"eve\", \"more\""), words);
     };
     // In another shard than Bob's second replica, and without a seat at all.
-    with(operator("zoe", &[seeds(21)]), &["the key", "is used twice", "replica 2 of", "/bob", "replica 1 of", "/more"]);
+    with(
+        operator("zoe", &[seeds(21)]),
+        &["the key", "is used twice", "replica 2 of", "/bob", "replica 1 of", "/more"],
+    );
     with(operator("zoe", &[1, 2, 3, 1].map(seeds)), &["the key", "replica 1 of", "replica 4 of"]);
-    with(operator("zoe", &[ReplicaSeeds { ed25519: seeds(1).ed25519, ..seeds(21) }]), &["the BabyJubJub key"]);
-    with(operator("zoe", &[ReplicaSeeds { identity: seeds(21).identity, ..seeds(1) }]), &["the peer id"]);
+    with(
+        operator("zoe", &[ReplicaSeeds { ed25519: seeds(1).ed25519, ..seeds(21) }]),
+        &["the BabyJubJub key"],
+    );
+    with(
+        operator("zoe", &[ReplicaSeeds { identity: seeds(21).identity, ..seeds(1) }]),
+        &["the peer id"],
+    );
     let at = |name: &str, host: &str| {
         let replica = (host.parse().unwrap(), ReplicaSecrets::new(&seeds(1)));
         Operator::sign(name.parse().unwrap(), &[replica]).unwrap().to_toml()
@@ -191,7 +242,14 @@ fn what_is_used_twice_is_refused_with_both_users() {
 fn committees_have_four_seats_unless_the_description_names_a_number() {
     let folder = Folder::new();
     let sizes = |description: &str| -> Vec<usize> {
-        folder.build(description).unwrap().genesis.committees.iter().map(|committee| committee.len()).collect()
+        folder
+            .build(description)
+            .unwrap()
+            .genesis
+            .committees
+            .iter()
+            .map(|committee| committee.len())
+            .collect()
     };
     assert_eq!(sizes(&folder.description), [3; 3]);
     let unnamed = folder.description.replace("replicas = 3\n", "");
@@ -237,7 +295,8 @@ fn faults_of_a_description_name_the_key_and_the_rule() {
 #[test]
 fn the_description_names_the_currency() {
     let folder = Folder::new();
-    let genesis = folder.build(&format!("{}currency = \"GOLD:6\"", folder.description)).unwrap().genesis;
+    let genesis =
+        folder.build(&format!("{}currency = \"GOLD:6\"", folder.description)).unwrap().genesis;
     assert_eq!(genesis.currency.map(|currency| currency.to_string()).as_deref(), Some("GOLD:6"));
 }
 
@@ -246,11 +305,17 @@ fn a_network_of_value_burns_no_fees() {
     let folder = Folder::new();
     let [first, second, third] = [0, 1, 2].map(|shard| address(NetworkKind::Value, shard));
     let (head, _) = folder.description.split_once("faucet").unwrap();
-    let with = |more: &str| format!("{}{more}\n[accounts]\n{first} = 1000\n", head.replace("\"test\"", "\"value\""));
+    let with = |more: &str| {
+        format!("{}{more}\n[accounts]\n{first} = 1000\n", head.replace("\"test\"", "\"value\""))
+    };
     folder.refuses(&with(""), &["needs fee_accounts"]);
-    let genesis = folder.build(&with(&format!("fee_accounts = {:?}", [&third, &first, &second]))).unwrap().genesis;
+    let genesis = folder
+        .build(&with(&format!("fee_accounts = {:?}", [&third, &first, &second])))
+        .unwrap()
+        .genesis;
     assert_eq!((genesis.kind(), genesis.rules), (NetworkKind::Value, Rules::OBJECTS));
-    let collectors: Vec<String> = genesis.fee_accounts.iter().map(|address| address.to_bech32(genesis.hrp())).collect();
+    let collectors: Vec<String> =
+        genesis.fee_accounts.iter().map(|address| address.to_bech32(genesis.hrp())).collect();
     assert_eq!(collectors, [first.clone(), second, third]);
     assert_eq!(folder.build(&with("[limits]\nfree = true")).unwrap().genesis.limits.prices, None);
 }

@@ -10,7 +10,8 @@ fn shell(script: &str) -> Process {
 
 #[test]
 fn a_program_is_waited_for_and_ended() {
-    let script = "trap 'echo counts; exit' TERM; echo noise; echo ready 7; while :; do sleep 0.05; done";
+    let script =
+        "trap 'echo counts; exit' TERM; echo noise; echo ready 7; while :; do sleep 0.05; done";
     // It outlives the thread that asked for it.
     let mut process = std::thread::spawn(|| shell(script)).join().unwrap();
     assert_eq!(process.ready::<u32>(LONG).unwrap(), 7);
@@ -21,13 +22,17 @@ fn a_program_is_waited_for_and_ended() {
 #[test]
 fn one_that_ends_or_says_nothing_is_told_with_its_log() {
     let error = shell("echo no place left >&2; exit 3").ready::<u32>(LONG).unwrap_err().to_string();
-    assert!(error.contains("a script ended before it was ready") && error.contains("no place left"), "{error}");
+    assert!(
+        error.contains("a script ended before it was ready") && error.contains("no place left"),
+        "{error}"
+    );
     let error = shell("exec sleep 60").ready::<u32>(Duration::ZERO).unwrap_err().to_string();
     assert!(error.contains("was not ready in time"), "{error}");
 }
 
 #[test]
 fn ready_line_names_the_endpoint() {
-    let process = shell(r#"printf '%s\n' '' ready 'ready {}' '{"rpc":"a"}' 'ready {"rpc":"b","peer":"c"}'"#);
+    let process =
+        shell(r#"printf '%s\n' '' ready 'ready {}' '{"rpc":"a"}' 'ready {"rpc":"b","peer":"c"}'"#);
     assert_eq!(process.ready::<Ready>(LONG).unwrap().rpc, "b");
 }

@@ -54,7 +54,12 @@ impl Crew {
 
     pub fn start(&mut self, network: &Network, home: &str) {
         let [patience, rest] = [3, REST].map(|minutes| Duration::from_secs(minutes * MINUTE));
-        let worker = Worker::new(Settings { tiling: network.tiling, home: home.parse().unwrap(), patience, rest });
+        let worker = Worker::new(Settings {
+            tiling: network.tiling,
+            home: home.parse().unwrap(),
+            patience,
+            rest,
+        });
         self.processes.insert(home.to_owned(), Process { worker, job: None });
     }
 
@@ -84,7 +89,9 @@ impl Crew {
             other(network);
             for (home, process) in &mut self.processes {
                 proofs.extend(
-                    process.finish(network.now, self.step_seconds).map(|triangle| format!("{triangle} by {home}")),
+                    process
+                        .finish(network.now, self.step_seconds)
+                        .map(|triangle| format!("{triangle} by {home}")),
                 );
                 process.look(network);
             }
@@ -96,8 +103,13 @@ impl Crew {
 
 impl Process {
     fn finish(&mut self, now: u64, step_seconds: u64) -> Option<ShardAddress> {
-        let seconds =
-            |job: &Job| if matches!(job.circuit, Circuit::Step(_)) { step_seconds } else { step_seconds * 9 / 5 };
+        let seconds = |job: &Job| {
+            if matches!(job.circuit, Circuit::Step(_)) {
+                step_seconds
+            } else {
+                step_seconds * 9 / 5
+            }
+        };
         let (job, began) = self.job.take_if(|(job, began)| now >= *began + seconds(job))?;
         let triangle = job.triangle;
         self.worker.proved(job, [0; 128], Duration::from_secs(now - began));

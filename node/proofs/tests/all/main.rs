@@ -1,4 +1,5 @@
-//! Workers and nodes in a model of a network with 81 or 243 shards. Proofs are counted, and not made.
+//! Workers and nodes in a model of a network with 81 or 243 shards. Proofs are counted, and not
+//! made.
 #![allow(
     clippy::arithmetic_side_effects,
     clippy::cast_possible_truncation,

@@ -1,4 +1,5 @@
-//! Shards that make one header a minute, and a node in the triangle of each `Step`. Proofs spread at once.
+//! Shards that make one header a minute, and a node in the triangle of each `Step`. Proofs spread
+//! at once.
 
 use smt_proofs::{Held, Refusal, RoundProof, Rounds, Source, Top, WorkError};
 use smt_types::claim::Tiling;
@@ -9,8 +10,8 @@ use smt_types::proof::StateParts;
 use smt_types::seat::SeatChange;
 use smt_types::signer::Keys;
 use smt_types::{
-    Amount, Bounded, Committee, Digest, Epoch, HandOver, NetworkId, ReplicaIndex, ShardAddress, SnapshotHeader,
-    Succession,
+    Amount, Bounded, Committee, Digest, Epoch, HandOver, NetworkId, ReplicaIndex, ShardAddress,
+    SnapshotHeader, Succession,
 };
 use std::sync::Arc;
 
@@ -62,7 +63,8 @@ impl Shard {
     }
 
     fn cut(&mut self, now: u64) {
-        let [accounts, history] = [self.changes, self.past.len() as u8].map(|byte| Digest([byte; 32]));
+        let [accounts, history] =
+            [self.changes, self.past.len() as u8].map(|byte| Digest([byte; 32]));
         let [outbox, cursors, objects] = [Digest::ZERO; 3];
         let parts = StateParts {
             accounts,
@@ -73,7 +75,8 @@ impl Shard {
             objects,
             log: Default::default(),
         };
-        (self.next.state, self.next.dense.time_us) = (parts.digest(), (now + self.ahead) * SECOND_US);
+        (self.next.state, self.next.dense.time_us) =
+            (parts.digest(), (now + self.ahead) * SECOND_US);
         if std::mem::take(&mut self.is_closing) {
             self.close();
         }
@@ -82,8 +85,10 @@ impl Shard {
     }
 
     fn close(&mut self) {
-        let (old, new) =
-            (self.succession.newest().members()[0].ed25519, Keys::of([100 + self.past.len() as u8; 32]).prove());
+        let (old, new) = (
+            self.succession.newest().members()[0].ed25519,
+            Keys::of([100 + self.past.len() as u8; 32]).prove(),
+        );
         let change = SeatChange { seat: ReplicaIndex(0), old, new };
         let committee = self.succession.after(&change, Epoch(self.next.epoch.0 + 1)).unwrap();
         self.next.next = committee.element();
@@ -98,20 +103,32 @@ impl Network {
     /// A network whose first proof round has just ended.
     pub fn new(level: u8) -> Network {
         let keys = [1, 2, 3].map(|seed| Keys::of([seed; 32]).prove());
-        let committee = |shard| Committee::assume_possessed(NetworkId(7), shard, keys.to_vec()).unwrap();
+        let committee =
+            |shard| Committee::assume_possessed(NetworkId(7), shard, keys.to_vec()).unwrap();
         let shards = ShardAddress::all(level).map(committee).map(Shard::new).collect();
-        let mut network =
-            Network { tiling: Tiling::new(level, 3).unwrap(), now: 0, shards, nodes: Vec::new(), postdated: None };
+        let mut network = Network {
+            tiling: Tiling::new(level, 3).unwrap(),
+            now: 0,
+            shards,
+            nodes: Vec::new(),
+            postdated: None,
+        };
         network.lose_proofs();
         network.pass(MINUTE);
         network
     }
 
     pub fn lose_proofs(&mut self) {
-        let (genesis, rounds) = (self.headers(ShardAddress::ROOT, 0), Rounds::new(self.tiling, SECOND_US));
-        let tree =
-            Tree::new(self.tiling.level(), &genesis.iter().map(SnapshotHeader::poseidon).collect::<Vec<_>>()).unwrap();
-        let node = |header: &SnapshotHeader| Held::new(header.shard, self.tiling, rounds, &genesis, &tree).unwrap();
+        let (genesis, rounds) =
+            (self.headers(ShardAddress::ROOT, 0), Rounds::new(self.tiling, SECOND_US));
+        let tree = Tree::new(
+            self.tiling.level(),
+            &genesis.iter().map(SnapshotHeader::poseidon).collect::<Vec<_>>(),
+        )
+        .unwrap();
+        let node = |header: &SnapshotHeader| {
+            Held::new(header.shard, self.tiling, rounds, &genesis, &tree).unwrap()
+        };
         self.nodes = genesis.iter().skip(5).step_by(27).map(node).collect();
     }
 
@@ -144,7 +161,10 @@ impl Network {
     }
 
     pub fn headers(&self, triangle: ShardAddress, epoch: usize) -> Vec<SnapshotHeader> {
-        self.shards[self.tiling.indices(triangle)].iter().map(|shard| shard.past[epoch].0.clone()).collect()
+        self.shards[self.tiling.indices(triangle)]
+            .iter()
+            .map(|shard| shard.past[epoch].0.clone())
+            .collect()
     }
 
     /// The live nodes in a triangle.
@@ -156,22 +176,31 @@ impl Network {
             .collect()
     }
 
-    /// Offers a proof to all nodes of its triangle. If one refuses it, none takes it, because nodes confirm the parts of a `Join` to each other.
+    /// Offers a proof to all nodes of its triangle. If one refuses it, none takes it, because nodes
+    /// confirm the parts of a `Join` to each other.
     pub fn submit(&mut self, proof: &RoundProof) -> Result<bool, Refusal> {
-        let read =
-            RoundProof::from_wire(&proof.to_wire(), self.tiling, proof.triangle(), Some(proof.proof.claim.origin));
+        let read = RoundProof::from_wire(
+            &proof.to_wire(),
+            self.tiling,
+            proof.triangle(),
+            Some(proof.proof.claim.origin),
+        );
         assert_eq!(read.as_ref(), Ok(proof));
         let (nodes, now_us) = (self.nodes_in(proof.triangle()), self.now * SECOND_US);
         nodes.iter().try_for_each(|node| self.nodes[*node].wants(proof, now_us).map(drop))?;
-        nodes.into_iter().try_fold(false, |any, node| Ok(self.nodes[node].take(proof, now_us)? || any))
+        nodes
+            .into_iter()
+            .try_fold(false, |any, node| Ok(self.nodes[node].take(proof, now_us)? || any))
     }
 
-    /// A shard's header in the global proof. All live nodes have that proof, and a path from it to their own headers.
+    /// A shard's header in the global proof. All live nodes have that proof, and a path from it to
+    /// their own headers.
     pub fn proven(&self, shard: usize) -> &SnapshotHeader {
         let top = self.nodes[shard / 27].top().unwrap();
         for node in self.nodes_in(ShardAddress::ROOT) {
             let Top { header, siblings, .. } = &**self.nodes[node].top().unwrap();
-            let path = GlobalPath { shard: header.shard, siblings: Bounded::truncated(siblings.clone()) };
+            let path =
+                GlobalPath { shard: header.shard, siblings: Bounded::truncated(siblings.clone()) };
             assert_eq!(path.root(header.poseidon()), Some(top.global.root()));
         }
         &top.lower[0].headers()[shard % 27]
@@ -185,8 +214,9 @@ impl Source for Network {
 
     fn proof(&self, triangle: ShardAddress, round: u64) -> Result<Option<RoundProof>, WorkError> {
         let node = self.nodes_in(triangle).pop().ok_or(WorkError::Silent(triangle))?;
-        let served =
-            |held: &RoundProof| held.in_round(if self.postdated == Some(triangle) { u64::MAX } else { held.round });
+        let served = |held: &RoundProof| {
+            held.in_round(if self.postdated == Some(triangle) { u64::MAX } else { held.round })
+        };
         Ok(self.nodes[node].get(triangle, round).map(served))
     }
 
@@ -194,10 +224,15 @@ impl Source for Network {
         Ok(self.headers(triangle, 0))
     }
 
-    fn header(&self, shard: ShardAddress, round: u64) -> Result<Option<CertifiedHeader>, WorkError> {
+    fn header(
+        &self,
+        shard: ShardAddress,
+        round: u64,
+    ) -> Result<Option<CertifiedHeader>, WorkError> {
         let shard = &self.shards[shard.index() as usize];
         let end_us = (round + shard.ahead) * SECOND_US;
-        let found = shard.past.iter().rfind(|(header, _)| !shard.is_lost && header.dense.time_us <= end_us);
+        let found =
+            shard.past.iter().rfind(|(header, _)| !shard.is_lost && header.dense.time_us <= end_us);
         Ok(found.cloned().map(|(header, _)| CertifiedHeader {
             header,
             changes: Default::default(),

@@ -48,7 +48,9 @@ fn steps_that_do_not_fit_their_round_or_genesis_are_refused() {
 fn a_join_from_another_genesis_cannot_be_read() {
     let (network, _) = Crew::settled(4);
     let join = newest(&network, ShardAddress::ROOT);
-    let read = |origin| RoundProof::from_wire(&join.to_wire(), network.tiling, ShardAddress::ROOT, Some(origin));
+    let read = |origin| {
+        RoundProof::from_wire(&join.to_wire(), network.tiling, ShardAddress::ROOT, Some(origin))
+    };
     assert_eq!(read(join.proof.claim.origin).as_ref(), Ok(&join));
     assert_eq!(read(join.parts()[0].claim.origin), Err(Malformed::Origin));
 }
@@ -63,7 +65,10 @@ fn no_shard_goes_back_however_far_the_others_advance() {
     network.pay(0, 1);
     crew.run(&mut network, 4);
     for proof in old {
-        assert_eq!([proof.round, network.now].map(|round| network.submit(&proof.in_round(round))), [Ok(false); 2]);
+        assert_eq!(
+            [proof.round, network.now].map(|round| network.submit(&proof.in_round(round))),
+            [Ok(false); 2]
+        );
     }
 }
 
@@ -72,7 +77,11 @@ fn a_join_over_a_withheld_step_is_refused() {
     let (mut network, _) = Crew::settled(4);
     let round = 4 * MINUTE;
     let withheld = step(&network, round, &network.headers(word("2"), 4));
-    let parts = [newest(&network, word("0")).proof, newest(&network, word("1")).proof, withheld.proof.clone()];
+    let parts = [
+        newest(&network, word("0")).proof,
+        newest(&network, word("1")).proof,
+        withheld.proof.clone(),
+    ];
     let claim = Claim::join(parts.each_ref().map(|part| &part.claim)).unwrap();
     let proof = TriangleProof { triangle: ShardAddress::ROOT, claim, proof: [1; 128] };
     let join = RoundProof { round, proof, below: Below::Parts(Arc::new(parts)) };
@@ -107,7 +116,8 @@ fn old_proofs_for_each_new_round_do_not_hide_a_payment() {
 
 #[test]
 fn ever_newer_steps_of_one_triangle_do_not_stall_the_join() {
-    // The stranger improves the proof of the workers' round shard by shard, or runs ahead to each new round.
+    // The stranger improves the proof of the workers' round shard by shard, or runs ahead to each
+    // new round.
     for runs_ahead in [false, true] {
         let (mut network, mut crew) = Crew::settled(4);
         network.pay(0, 30);
@@ -129,7 +139,9 @@ fn a_replica_that_lies_about_rounds_does_not_prevent_a_take_over() {
     let (mut network, mut crew) = Crew::settled(4);
     crew.kill("1");
     network.pay(30, 31);
-    crew.run_beside(&mut network, 15, |network| network.postdated = network.now.is_multiple_of(45).then(|| word("1")));
+    crew.run_beside(&mut network, 15, |network| {
+        network.postdated = network.now.is_multiple_of(45).then(|| word("1"))
+    });
     assert_eq!(network.proven(31).supply.0, 1001);
 }
 

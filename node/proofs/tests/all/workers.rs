@@ -18,7 +18,10 @@ fn only_changed_triangles_are_proven_again() {
     network.pay(242, 242);
     assert_eq!(crew.run(&mut network, 5), ["2.2 by 2.2", "2 by 2.1", "root by 1.0"]);
     network.pay(0, 100);
-    assert_eq!(crew.run(&mut network, 5), ["0.0 by 0.0", "1.0 by 1.0", "0 by 0.1", "1 by 1.1", "root by 1.0"]);
+    assert_eq!(
+        crew.run(&mut network, 5),
+        ["0.0 by 0.0", "1.0 by 1.0", "0 by 0.1", "1 by 1.1", "root by 1.0"]
+    );
     assert_eq!([0, 100].map(|shard| network.proven(shard).supply.0), [999, 1001]);
     assert_eq!(network.proven(30).epoch.0, 1);
 }
@@ -70,7 +73,9 @@ fn slow_workers_that_start_in_different_rounds_find_together_under_load() {
     crew.step_seconds = 5 * MINUTE;
     let load = |network: &mut Network| {
         if network.now.is_multiple_of(MINUTE) {
-            [(0, 30), (30, 60), (60, 1)].into_iter().for_each(|(payer, payee)| network.pay(payer, payee));
+            [(0, 30), (30, 60), (60, 1)]
+                .into_iter()
+                .for_each(|(payer, payee)| network.pay(payer, payee));
         }
     };
     for home in ["0", "1", "2"] {
@@ -90,7 +95,10 @@ fn after_all_proofs_are_lost_each_hand_over_of_a_shard_costs_one_step() {
     for shard in [3, 4, 3] {
         network.pay(60, shard);
         network.replace_seat(shard);
-        assert_eq!(crew.run(&mut network, 4), ["0 by 0", "2 by 2", "root by 1", "0 by 0", "root by 1"]);
+        assert_eq!(
+            crew.run(&mut network, 4),
+            ["0 by 0", "2 by 2", "root by 1", "0 by 0", "root by 1"]
+        );
     }
     network.lose_proofs();
     let proofs = Crew::new(&network, 1).run(&mut network, 5);
@@ -167,10 +175,12 @@ fn a_slow_search_does_not_use_up_the_turn_of_another_worker() {
     network.pay(60, 61);
     crew.run(&mut network, 2);
     let (home, patience) = ("0".parse().unwrap(), Duration::from_secs(100));
-    let mut worker = Worker::new(Settings { tiling: network.tiling, home, patience, rest: Duration::MAX });
+    let mut worker =
+        Worker::new(Settings { tiling: network.tiling, home, patience, rest: Duration::MAX });
     while let Ok(Action::Submit(kept)) = worker.next(&network, Duration::ZERO) {
         assert_eq!(network.submit(&kept), Ok(true));
     }
-    let takes_over = |now| matches!(worker.next(&network, Duration::from_secs(now)), Ok(Action::Prove(_)));
+    let takes_over =
+        |now| matches!(worker.next(&network, Duration::from_secs(now)), Ok(Action::Prove(_)));
     assert_eq!([500, 599, 600].map(takes_over), [false, false, true]);
 }

@@ -1,6 +1,7 @@
 //! Fetches the epochs that neither the store nor the archive has.
 //!
-//! It works from the newest gap backwards. So histories grow without holes, and each segment ends at a header that this node knows already.
+//! It works from the newest gap backwards. So histories grow without holes, and each segment ends
+//! at a header that this node knows already.
 
 use crate::disk_space::free_bytes;
 use crate::handle::ReplicaHandle;
@@ -51,7 +52,8 @@ impl Source {
     }
 }
 
-/// For each source by name: how long its last download has taken, and that download if it was too slow to wait for.
+/// For each source by name: how long its last download has taken, and that download if it was too
+/// slow to wait for.
 type Attempts = BTreeMap<String, (Duration, Option<Copying>)>;
 
 /// A download, which returns the epochs that it has added.
@@ -70,7 +72,8 @@ impl Filler {
     /// Runs until the task is aborted.
     pub(super) async fn run(self) {
         let (node, mut pause, mut failed) = (self.handle.node(), PAUSE, None);
-        let (mut reported, mut retry, mut attempts) = (None::<Instant>, Instant::now(), Attempts::new());
+        let (mut reported, mut retry, mut attempts) =
+            (None::<Instant>, Instant::now(), Attempts::new());
         loop {
             let gaps = tokio::task::block_in_place(|| self.handle.past.missing());
             // A new gap is tried at once, however long the older ones have been waiting.
@@ -89,8 +92,13 @@ impl Filler {
                 (pause, failed) = (PAUSE, None);
                 continue;
             };
-            pause = if failed.as_ref() == Some(&gaps) { pause.saturating_mul(2).min(PAUSE_MAX) } else { PAUSE };
-            // Peers may not be connected yet, so only a failure that lasts is worth a warning, and only once.
+            pause = if failed.as_ref() == Some(&gaps) {
+                pause.saturating_mul(2).min(PAUSE_MAX)
+            } else {
+                PAUSE
+            };
+            // Peers may not be connected yet, so only a failure that lasts is worth a warning, and
+            // only once.
             if let Some(gap) = gaps.last().filter(|_| pause == PAUSE_OF_WARNING) {
                 warn!(%node, gaps = gaps.len(), "this node's history lacks {gap}: {reason}");
             }
@@ -98,7 +106,8 @@ impl Filler {
         }
     }
 
-    /// Adds one segment of the newest gap that any source can fill. The source that was fastest last time is asked first.
+    /// Adds one segment of the newest gap that any source can fill. The source that was fastest
+    /// last time is asked first.
     async fn fill_one(&self, gaps: &[Span], attempts: &mut Attempts) -> Result<(), String> {
         tokio::task::block_in_place(|| self.check_room())?;
         let replicas = self.peer_book.among(self.handle.swarm().connected());
@@ -106,8 +115,11 @@ impl Filler {
         let mut sources: Vec<Source> = ours.map(|(node, peer)| Source::Peer(node, peer)).collect();
         sources.extend(self.mirrors.iter().cloned().map(Source::Web));
         sources.sort_by_key(|source| attempts.get(&source.name()).map(|(took, _)| *took));
-        let mut reason = "no connected replica has them; name a published archive with --archive-url".to_owned();
-        let choices = Vec::from_iter(gaps.iter().rev().flat_map(|gap| sources.iter().map(|source| (*gap, source))));
+        let mut reason =
+            "no connected replica has them; name a published archive with --archive-url".to_owned();
+        let choices = Vec::from_iter(
+            gaps.iter().rev().flat_map(|gap| sources.iter().map(|source| (*gap, source))),
+        );
         for (gap, source) in choices {
             let (took, slow) = attempts.entry(source.name()).or_default();
             if slow.as_ref().is_some_and(|copying| !copying.is_finished()) {
@@ -127,8 +139,11 @@ impl Filler {
                     return Ok(());
                 }
                 Err(ArchiveError::Missing(_)) => {}
-                Err(ArchiveError::Fetch { source, .. }) if source.kind() == io::ErrorKind::NotFound => {}
-                Err(error @ ArchiveError::Invalid { .. }) => warn!(node = %self.handle.node(), "{error}"),
+                Err(ArchiveError::Fetch { source, .. })
+                    if source.kind() == io::ErrorKind::NotFound => {}
+                Err(error @ ArchiveError::Invalid { .. }) => {
+                    warn!(node = %self.handle.node(), "{error}")
+                }
                 Err(error) => reason = chain(&error),
             }
         }
@@ -143,7 +158,9 @@ impl Filler {
         }
         let wanted = u64::from(self.disk_reserve_mib).saturating_mul(2 << 20);
         match free_bytes(&dir) {
-            Some(free) if free < wanted => Err(format!("only {} MiB are free in {}", free >> 20, dir.display())),
+            Some(free) if free < wanted => {
+                Err(format!("only {} MiB are free in {}", free >> 20, dir.display()))
+            }
             _ => Ok(()),
         }
     }
@@ -151,22 +168,39 @@ impl Filler {
     /// Begins to copy the newest segment that `source` has of `gap`.
     fn fetch(&self, gap: Span, source: Source) -> Copying {
         // A download may block for long, and must not keep the store of a stopped node open.
-        let (handle, folder, swarm) = (Arc::downgrade(&self.handle), self.folder.clone(), self.handle.swarm().clone());
+        let (handle, folder, swarm) =
+            (Arc::downgrade(&self.handle), self.folder.clone(), self.handle.swarm().clone());
         let copy = move || {
             let goes_on = |_| handle.upgrade().is_some_and(|handle| handle.is_running());
             let accept = |head: &Head| match handle.upgrade() {
-                Some(handle) if head.span.within(gap).count() > 0 => check_anchor(&handle, &folder, head),
+                Some(handle) if head.span.within(gap).count() > 0 => {
+                    check_anchor(&handle, &folder, head)
+                }
                 _ => Err(Flaw::OtherSpan(head.span)),
             };
             match source {
                 Source::Peer(node, peer) => {
-                    let mut download = Download { swarm, peer, part: Cursor::default(), next: Some((gap, None)) };
-                    folder.copy(&mut download, &format!("the segment from replica {node}"), &goes_on, accept)
+                    let mut download =
+                        Download { swarm, peer, part: Cursor::default(), next: Some((gap, None)) };
+                    folder.copy(
+                        &mut download,
+                        &format!("the segment from replica {node}"),
+                        &goes_on,
+                        accept,
+                    )
                 }
                 Source::Web(mirror) => {
                     let listing = mirror.listing(folder.trust().shard())?.unwrap_or_default();
-                    let newest = gap.among(&listing.epochs()).pop().and_then(|run| listing.segment_of(run.last));
-                    mirror.copy_segment(&folder, newest.ok_or(ArchiveError::Missing(gap))?, &goes_on, accept)
+                    let newest = gap
+                        .among(&listing.epochs())
+                        .pop()
+                        .and_then(|run| listing.segment_of(run.last));
+                    mirror.copy_segment(
+                        &folder,
+                        newest.ok_or(ArchiveError::Missing(gap))?,
+                        &goes_on,
+                        accept,
+                    )
                 }
             }
         };
@@ -174,21 +208,30 @@ impl Filler {
     }
 }
 
-/// Verifies that a segment ends on this node's own chain of headers. Where the node knows no header there, the signatures have to be of the
-/// present committee, because the keys of a closed one may have leaked.
+/// Verifies that a segment ends on this node's own chain of headers. Where the node knows no header
+/// there, the signatures have to be of the present committee, because the keys of a closed one may
+/// have leaked.
 fn check_anchor(handle: &ReplicaHandle, folder: &Folder, head: &Head) -> Result<(), Flaw> {
     let (last, opening) = (head.span.last, head.before.epoch());
     match handle.past.digest_of(last) {
-        Some(known) if head.cut(last).map(|cut| cut.header.digest()) != Some(known) => Err(Flaw::OtherChain(last)),
+        Some(known) if head.cut(last).map(|cut| cut.header.digest()) != Some(known) => {
+            Err(Flaw::OtherChain(last))
+        }
         Some(_) => {
             // This segment is true, so an older one that does not lead to it is false.
-            if folder.segment_of(opening).is_ok_and(|older| older.head().cut(opening) != Some(&head.before)) {
+            if folder
+                .segment_of(opening)
+                .is_ok_and(|older| older.head().cut(opening) != Some(&head.before))
+            {
                 handle.past.discard(opening, &folder.invalid()(Flaw::OtherChain(opening)));
             }
             Ok(())
         }
-        // The next segment may be here already, and only wait to be indexed. Adding this one verifies that it leads there.
-        None if folder.cut(last).is_err() && folder.trust().has_closed(&head.certified().header) => {
+        // The next segment may be here already, and only wait to be indexed. Adding this one
+        // verifies that it leads there.
+        None if folder.cut(last).is_err()
+            && folder.trust().has_closed(&head.certified().header) =>
+        {
             Err(Flaw::Unanchored(last))
         }
         None => Ok(()),
@@ -206,11 +249,20 @@ struct Download {
 
 impl Download {
     fn request(&self, span: Span, offset: Option<u64>) -> io::Result<(Vec<u8>, Option<Rest>)> {
-        let request = self.swarm.request_when_free(self.peer, Ask::Segment(span, offset).encode(), PATIENCE, PATIENCE);
-        let answer = tokio::runtime::Handle::current().block_on(request).map_err(io::Error::other)?;
+        let request = self.swarm.request_when_free(
+            self.peer,
+            Ask::Segment(span, offset).encode(),
+            PATIENCE,
+            PATIENCE,
+        );
+        let answer =
+            tokio::runtime::Handle::current().block_on(request).map_err(io::Error::other)?;
         match Answer::decode(&answer) {
-            // A short part before the end is refused, because a peer could otherwise hold this node up by trickling bytes.
-            Ok(Answer::Segment(bytes, rest)) if rest.is_none() || bytes.len() >= PART_BYTES => Ok((bytes, rest)),
+            // A short part before the end is refused, because a peer could otherwise hold this node
+            // up by trickling bytes.
+            Ok(Answer::Segment(bytes, rest)) if rest.is_none() || bytes.len() >= PART_BYTES => {
+                Ok((bytes, rest))
+            }
             Ok(Answer::Gone) => Err(io::ErrorKind::NotFound.into()),
             _ => Err(io::Error::other("the answer is no part of a segment")),
         }
@@ -221,9 +273,13 @@ impl Read for Download {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         loop {
             let count = self.part.read(buffer)?;
-            let Some((span, offset)) = self.next.filter(|_| count == 0 && !buffer.is_empty()) else { return Ok(count) };
+            let Some((span, offset)) = self.next.filter(|_| count == 0 && !buffer.is_empty())
+            else {
+                return Ok(count);
+            };
             let (bytes, rest) = self.request(span, offset)?;
-            (self.part, self.next) = (Cursor::new(bytes), rest.map(|(span, offset)| (span, Some(offset))));
+            (self.part, self.next) =
+                (Cursor::new(bytes), rest.map(|(span, offset)| (span, Some(offset))));
         }
     }
 }

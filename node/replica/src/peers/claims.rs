@@ -16,9 +16,9 @@ pub(super) struct Claim {
 
 /// The addresses of each peer, at most [`ADDRESSES_MAX`].
 ///
-/// A record may claim any peer id, so a claim only adds addresses. Fixed addresses come first, then the claim of a
-/// replica that has proven to be that peer, then the other claims, taking one address of each in turn. So false claims
-/// cannot crowd out the first address of the true owner.
+/// A record may claim any peer id, so a claim only adds addresses. Fixed addresses come first, then
+/// the claim of a replica that has proven to be that peer, then the other claims, taking one
+/// address of each in turn. So false claims cannot crowd out the first address of the true owner.
 pub(super) fn addresses(fixed: &[PeerAddr], claims: &[Claim]) -> BTreeMap<PeerId, Vec<Multiaddr>> {
     let mut wanted: BTreeMap<PeerId, Vec<Multiaddr>> = BTreeMap::new();
     let mut add = |peer: PeerId, addr: &Multiaddr| {

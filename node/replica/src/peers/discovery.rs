@@ -1,11 +1,12 @@
-//! Finds the other replicas: asks connected ones for address records and lets the swarm dial the addresses.
+//! Finds the other replicas: asks connected ones for address records and lets the swarm dial the
+//! addresses.
 //!
-//! A node asks only for the records of its district, of its other partners, and of the shard of the replica that it asks.
-//! [`super::visits`] finds all others when they are needed.
+//! A node asks only for the records of its district, of its other partners, and of the shard of the
+//! replica that it asks. [`super::visits`] finds all others when they are needed.
 //!
-//! Records are only sent on request. A new or moved node connects to its bootnodes and to all partners it learns of,
-//! and each of them asks it for its records in turn. So a record spreads through its owner's own connections. A
-//! bootnode is a replica like any other.
+//! Records are only sent on request. A new or moved node connects to its bootnodes and to all
+//! partners it learns of, and each of them asks it for its records in turn. So a record spreads
+//! through its owner's own connections. A bootnode is a replica like any other.
 //!
 //! | when | who is asked |
 //! | --- | --- |
@@ -13,8 +14,9 @@
 //! | a partner is missing, or has new keys | a random replica, after half a second, then ever more rarely, at least every 15 s |
 //! | none is missing | a random replica, every minute |
 //!
-//! A partner counts as missing unless it is connected or was found in this run, because records from an earlier run may be out of date.
-//! [`super::schedule`] decides when to send a request and [`super::claims`] where to dial. This module carries out their decisions.
+//! A partner counts as missing unless it is connected or was found in this run, because records
+//! from an earlier run may be out of date. [`super::schedule`] decides when to send a request and
+//! [`super::claims`] where to dial. This module carries out their decisions.
 
 use super::claims::{self, Claim};
 use super::names::Names;
@@ -69,7 +71,11 @@ impl Ask {
             None => None,
         };
         let triangle = self.triangle.as_deref().map_or(Ok(ShardAddress::ROOT), str::parse);
-        Ok(records.page(triangle.map_err(|error| error.to_string())?, after).iter().map(hex::encode).collect())
+        Ok(records
+            .page(triangle.map_err(|error| error.to_string())?, after)
+            .iter()
+            .map(hex::encode)
+            .collect())
     }
 }
 
@@ -113,7 +119,8 @@ struct Progress {
 }
 
 impl Discovery {
-    /// Starts a task that runs until the swarm ends. It returns the reason if all bootnodes belong to other networks.
+    /// Starts a task that runs until the swarm ends. It returns the reason if all bootnodes belong
+    /// to other networks.
     pub fn spawn(self) -> JoinHandle<Option<String>> {
         tokio::spawn(self.run())
     }
@@ -139,7 +146,12 @@ impl Discovery {
                 self.save().await;
             }
             while let Some(node) = schedule.next(now) {
-                match self.view.peer_book.peer(node).filter(|peer| self.swarm.connected().contains(peer)) {
+                match self
+                    .view
+                    .peer_book
+                    .peer(node)
+                    .filter(|peer| self.swarm.connected().contains(peer))
+                {
                     Some(peer) => drop(pulls.spawn(self.pull(node, peer))),
                     // Gone again.
                     None => schedule.done(node),
@@ -157,7 +169,8 @@ impl Discovery {
                         progress.found.remove(&node);
                         schedule.hurry(Instant::now(), progress.random());
                     }
-                    // The connected peers include those of missed events. Refused ones will be refused again.
+                    // The connected peers include those of missed events. Refused ones will be
+                    // refused again.
                     Err(RecvError::Lagged(_)) => self.met(&self.swarm.connected(), &mut schedule, &mut progress),
                     Err(RecvError::Closed) => return None,
                 },
@@ -199,7 +212,8 @@ impl Discovery {
     /// A random connected replica.
     fn random_replica(&self, progress: &mut Progress) -> Option<NodeId> {
         let connected = self.swarm.connected();
-        let replicas: Vec<NodeId> = connected.iter().filter_map(|peer| self.view.peer_book.node(peer)).collect();
+        let replicas: Vec<NodeId> =
+            connected.iter().filter_map(|peer| self.view.peer_book.node(peer)).collect();
         let draw = usize::try_from(progress.draw() >> 32).unwrap_or_default();
         replicas.get(draw.checked_rem(replicas.len())?).copied()
     }
@@ -217,7 +231,11 @@ impl Discovery {
     }
 
     /// Asks one replica for records. Returns the replicas with new ones.
-    fn pull(&self, node: NodeId, peer: PeerId) -> impl Future<Output = (NodeId, Vec<NodeId>)> + Send + use<> {
+    fn pull(
+        &self,
+        node: NodeId,
+        peer: PeerId,
+    ) -> impl Future<Output = (NodeId, Vec<NodeId>)> + Send + use<> {
         let (me, swarm, records) = (self.node, self.swarm.clone(), self.view.records.clone());
         let triangles = self.wanted_from(node, peer);
         async move {
@@ -229,8 +247,8 @@ impl Discovery {
         }
     }
 
-    /// Handles a finished request. Updates the addresses to dial even without news: a request that is still running may
-    /// have brought a record.
+    /// Handles a finished request. Updates the addresses to dial even without news: a request that
+    /// is still running may have brought a record.
     fn learned(&self, news: Vec<NodeId>, schedule: &mut Schedule, progress: &mut Progress) {
         self.plan(progress);
         if news.is_empty() {
@@ -257,7 +275,11 @@ impl Discovery {
         let claim = |node: &NodeId| {
             let record = self.view.records.of(*node)?;
             let peer = record.peer()?;
-            Some(Claim { is_proven: peer_book.node(&peer) == Some(*node), peer, addrs: record.multiaddrs() })
+            Some(Claim {
+                is_proven: peer_book.node(&peer) == Some(*node),
+                peer,
+                addrs: record.multiaddrs(),
+            })
         };
         let claims: Vec<Claim> = self.partners.iter().filter_map(claim).collect();
         let at = |entry: &PeerAddr| {
@@ -272,21 +294,33 @@ impl Discovery {
                 self.swarm.set_peer(*peer, addrs.clone());
             }
         }
-        // An outdated identity. Peers that have proven to be replicas stay connected regardless of records.
-        for peer in progress.dialled.keys().filter(|peer| !wanted.contains_key(peer) && peer_book.node(peer).is_none())
+        // An outdated identity. Peers that have proven to be replicas stay connected regardless of
+        // records.
+        for peer in progress
+            .dialled
+            .keys()
+            .filter(|peer| !wanted.contains_key(peer) && peer_book.node(peer).is_none())
         {
             self.swarm.remove_peer(*peer);
         }
         progress.dialled = wanted;
     }
 
-    /// Handles a refused peer. If every bootnode belongs to another network and no other peer is known, returns the
-    /// reason to stop.
-    fn refused(&self, peer: PeerId, refusal: HandshakeError, progress: &mut Progress) -> Option<String> {
+    /// Handles a refused peer. If every bootnode belongs to another network and no other peer is
+    /// known, returns the reason to stop.
+    fn refused(
+        &self,
+        peer: PeerId,
+        refusal: HandshakeError,
+        progress: &mut Progress,
+    ) -> Option<String> {
         if handshake::is_double(&refusal) {
             (self.doubled)();
         }
-        let foreign = matches!(refusal, HandshakeError::OtherNetwork { .. } | HandshakeError::OtherVersion { .. });
+        let foreign = matches!(
+            refusal,
+            HandshakeError::OtherNetwork { .. } | HandshakeError::OtherVersion { .. }
+        );
         if !foreign || !self.bootnodes.contains(&peer) {
             return None;
         }
@@ -294,7 +328,8 @@ impl Discovery {
         let others = self.fixed.iter().any(|entry| !self.bootnodes.contains(&entry.peer))
             || self.partners.iter().any(|node| self.view.records.of(*node).is_some());
         let all = progress.refused.len() >= self.bootnodes.len();
-        (all && !others && !progress.met).then(|| format!("no bootnode belongs to this network: {peer}: {refusal}"))
+        (all && !others && !progress.met)
+            .then(|| format!("no bootnode belongs to this network: {peer}: {refusal}"))
     }
 }
 
@@ -310,7 +345,8 @@ impl Progress {
     }
 }
 
-/// Fetches the records of a shard or district from a peer, for the node `me`. Returns the replicas with new records.
+/// Fetches the records of a shard or district from a peer, for the node `me`. Returns the replicas
+/// with new records.
 pub(super) async fn fetch(
     me: NodeId,
     swarm: &SwarmHandle,
@@ -328,8 +364,10 @@ pub(super) async fn fetch(
             }
         };
         let last = take(records, peer, &page, &mut news);
-        // An earlier identity of this replica, or a running node with its key. Connecting to it reveals which.
-        let double = |text: &String| records.double(me, swarm.local_peer(), &hex::decode(text).ok()?);
+        // An earlier identity of this replica, or a running node with its key. Connecting to it
+        // reveals which.
+        let double =
+            |text: &String| records.double(me, swarm.local_peer(), &hex::decode(text).ok()?);
         for record in page.iter().filter_map(double) {
             if let Some(other) = record.peer() {
                 swarm.set_peer(other, record.multiaddrs());
@@ -346,14 +384,24 @@ pub(super) async fn fetch(
 async fn ask(swarm: &SwarmHandle, peer: PeerId, ask: &Ask) -> Result<Vec<String>, String> {
     let body = serde_json::to_vec(ask).map_err(|error| error.to_string())?.into();
     let answer = swarm.request(peer, body, PATIENCE).await.map_err(|error| error.to_string())?;
-    let records: Vec<String> = serde_json::from_slice(&answer).map_err(|error| error.to_string())?;
-    if records.len() > PAGE_MAX { Err(format!("a page of {} records", records.len())) } else { Ok(records) }
+    let records: Vec<String> =
+        serde_json::from_slice(&answer).map_err(|error| error.to_string())?;
+    if records.len() > PAGE_MAX {
+        Err(format!("a page of {} records", records.len()))
+    } else {
+        Ok(records)
+    }
 }
 
-/// Adds a page of records and returns its last replica. An invalid record ends the page, since its sender has not
-/// verified it. A record whose addresses are useless for this node may be useful elsewhere and is only ignored;
-/// otherwise it would hide all later ones.
-fn take(records: &Records, peer: PeerId, page: &[String], news: &mut Vec<NodeId>) -> Option<NodeId> {
+/// Adds a page of records and returns its last replica. An invalid record ends the page, since its
+/// sender has not verified it. A record whose addresses are useless for this node may be useful
+/// elsewhere and is only ignored; otherwise it would hide all later ones.
+fn take(
+    records: &Records,
+    peer: PeerId,
+    page: &[String],
+    news: &mut Vec<NodeId>,
+) -> Option<NodeId> {
     let mut last = None;
     for text in page {
         let Ok(bytes) = hex::decode(text) else { return None };

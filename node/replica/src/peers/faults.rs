@@ -1,8 +1,8 @@
 //! Limits for replicas that send invalid messages.
 //!
-//! Reading such a message takes time, and each signature in it some 50 µs. A replica that sends more than a few is
-//! disconnected and refused for a while; its committee sees it as offline. Honest replicas verify what they send and
-//! forward, and stay far below the limit.
+//! Reading such a message takes time, and each signature in it some 50 µs. A replica that sends
+//! more than a few is disconnected and refused for a while; its committee sees it as offline.
+//! Honest replicas verify what they send and forward, and stay far below the limit.
 
 use smt_types::message::NodeId;
 use std::collections::BTreeMap;
@@ -15,7 +15,8 @@ const EACH: Duration = Duration::from_secs(1);
 /// The allowed faults, expressed as the time in which they are forgotten.
 const BORNE: Duration = Duration::from_secs(64);
 
-/// How long a replica is refused. Afterwards a single fault suffices, until the others are forgotten.
+/// How long a replica is refused. Afterwards a single fault suffices, until the others are
+/// forgotten.
 const SHUT: Duration = Duration::from_secs(60);
 
 /// The faults of each replica that has had any.
@@ -83,7 +84,10 @@ mod tests {
         }
         let borne = (1..).take_while(|_| !faults.fault(node(0), start)).count();
         assert_eq!(borne, 64);
-        assert_eq!((faults.shut(node(0), start), faults.shut(node(1), start + EACH * 1_000)), (Some(SHUT), None));
+        assert_eq!(
+            (faults.shut(node(0), start), faults.shut(node(1), start + EACH * 1_000)),
+            (Some(SHUT), None)
+        );
         // Faults while refused are only counted.
         assert!(!faults.fault(node(0), start));
         assert_eq!((faults.shut(node(0), start), faults.faults(node(0))), (Some(SHUT), 66));

@@ -1,8 +1,10 @@
-//! The format of the calls that nodes forward to replicas: methods of the JSON-RPC interface, and the internal calls below.
+//! The format of the calls that nodes forward to replicas: methods of the JSON-RPC interface, and
+//! the internal calls below.
 //!
-//! A request carries any number of new [`Call`]s. Its response carries the [`Answer`]s that are ready, which may belong to calls of earlier
-//! requests. So a call that waits occupies no request. A replica holds one request of each node open until it has an answer to send, and
-//! releases it as soon as the next one arrives. BOSH (XEP-0124) runs a two-way stream over HTTP in the same way.
+//! A request carries any number of new [`Call`]s. Its response carries the [`Answer`]s that are
+//! ready, which may belong to calls of earlier requests. So a call that waits occupies no request.
+//! A replica holds one request of each node open until it has an answer to send, and releases it as
+//! soon as the next one arrives. BOSH (XEP-0124) runs a two-way stream over HTTP in the same way.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::de::DeserializeOwned;
@@ -15,13 +17,16 @@ use smt_gossip::{Bytes, REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX};
 use smt_types::{Address, Bounded, Canonical as _, SignedPayment};
 use std::time::Duration;
 
-/// Submits payments. Its parameters are a [`Submit`] in canonical bytes, and its reply is that of `smt_submitTransactions`.
+/// Submits payments. Its parameters are a [`Submit`] in canonical bytes, and its reply is that of
+/// `smt_submitTransactions`.
 pub const SUBMIT: &str = "submit";
-/// Submits an operation. Its parameters are the operation's bytes, and its reply is that of `smt_submitOperation`.
+/// Submits an operation. Its parameters are the operation's bytes, and its reply is that of
+/// `smt_submitOperation`.
 pub const OPERATE: &str = "operate";
 /// Returns the epoch in which a payment was credited, or null.
 pub const CREDITED: &str = "credited";
-/// Waits until some payments are credited. Returns their epochs in order, with null for those that are late.
+/// Waits until some payments are credited. Returns their epochs in order, with null for those that
+/// are late.
 pub const WAIT_CREDITED: &str = "wait_credited";
 /// Returns the roots of a triangle's proofs that the replica has, each with its rounds.
 pub const PROVEN: &str = "proven";
@@ -31,11 +36,14 @@ pub const RECEIPTS: &str = "receipts";
 pub const EVALUATE: &str = "evaluate";
 /// Runs several [`Getters`] on one state, and returns their [`Evaluations`].
 pub const EVALUATE_ALL: &str = "evaluate_all";
-/// Waits for entries after a position of the log, and returns the keys that they have changed ([`Changes`]).
+/// Waits for entries after a position of the log, and returns the keys that they have changed
+/// ([`Changes`]).
 pub const CHANGES: &str = "changes";
-/// Waits until the replica's counters of activity differ from those that the caller knows, and returns them.
+/// Waits until the replica's counters of activity differ from those that the caller knows, and
+/// returns them.
 pub const ACTIVITY: &str = "activity";
-/// Returns the part of `smt_getActivity` that only this replica knows: the payments that were submitted to it, and their times.
+/// Returns the part of `smt_getActivity` that only this replica knows: the payments that were
+/// submitted to it, and their times.
 pub const TIMED: &str = "timed";
 /// Returns the time to `final` of a payment that was submitted to this replica, or null.
 pub const TIME_TO_FINAL: &str = "time_to_final";
@@ -47,10 +55,12 @@ pub const FOR_FOLLOWERS: [&str; 9] =
 /// Most calls in a request.
 pub const CALLS_MAX: usize = 512;
 
-/// Longest time for which a replica holds a request open. The empty response after it shows that the replica is alive.
+/// Longest time for which a replica holds a request open. The empty response after it shows that
+/// the replica is alive.
 pub const HOLD: Duration = Duration::from_secs(2);
 
-/// First byte of a request. Other requests between nodes begin with marks of their own, or are JSON.
+/// First byte of a request. Other requests between nodes begin with marks of their own, or are
+/// JSON.
 const MARK: u8 = 3;
 
 /// A forwarded call.
@@ -64,18 +74,20 @@ pub struct Call {
     pub params: Vec<u8>,
     /// The time that is left until the client's deadline.
     pub timeout_ms: u32,
-    /// How much its client has under way at this replica, counted in short calls. It tells the replica whose answers to drop first, and
-    /// whose calls to try last.
+    /// How much its client has under way at this replica, counted in short calls. It tells the
+    /// replica whose answers to drop first, and whose calls to try last.
     pub load: u32,
-    /// A pseudonym of its client, by which the replica shares out the rates for guests. A node may invent any number of them, so the replica
-    /// bounds the node as a whole too.
+    /// A pseudonym of its client, by which the replica shares out the rates for guests. A node may
+    /// invent any number of them, so the replica bounds the node as a whole too.
     pub client: u64,
-    /// The key that has logged in at the calling node. That is the node's word, but any node that may call could also fetch the whole state.
+    /// The key that has logged in at the calling node. That is the node's word, but any node that
+    /// may call could also fetch the whole state.
     pub viewer: Option<Address>,
 }
 
 impl Call {
-    /// The memory that a replica needs for the call until it has answered, about. Both sides count this much.
+    /// The memory that a replica needs for the call until it has answered, about. Both sides count
+    /// this much.
     #[must_use]
     pub fn held_bytes(&self) -> usize {
         self.params.len().saturating_mul(2).saturating_add(CALL_BYTES)
@@ -98,7 +110,9 @@ pub struct Answer {
 impl Answer {
     /// The reply or the error.
     pub fn decode<R: DeserializeOwned>(&self) -> Result<R, RpcError> {
-        let malformed = |error| RpcError::new(ErrorKind::Internal, format!("malformed answer of a replica: {error}"));
+        let malformed = |error| {
+            RpcError::new(ErrorKind::Internal, format!("malformed answer of a replica: {error}"))
+        };
         serde_json::from_slice(&self.outcome).map_err(malformed)?
     }
 
@@ -136,7 +150,8 @@ pub struct Submit {
     pub payments: Bounded<SignedPayment, PAYMENTS_MAX>,
 }
 
-/// Most payments in a [`Submit`]. They fit into a follower's request, and their receipts into a response.
+/// Most payments in a [`Submit`]. They fit into a follower's request, and their receipts into a
+/// response.
 pub const PAYMENTS_MAX: usize = 256;
 
 /// Answer to [`CHANGES`].

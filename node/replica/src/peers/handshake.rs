@@ -7,10 +7,11 @@
 //! signed   = BLAKE3 in the domain `Handshake` of (genesis hash, node, prover's peer id, verifier's peer id, verifier's nonce)
 //! ```
 //!
-//! The connection proves both peer ids, and the nonce is fresh. So a recorded or forwarded proof is useless elsewhere.
+//! The connection proves both peer ids, and the nonce is fresh. So a recorded or forwarded proof is
+//! useless elsewhere.
 //!
-//! A node whose key has been replaced is admitted like a follower, so that it can request the hand-over. On a closed network, both must be
-//! among the [`Guests`].
+//! A node whose key has been replaced is admitted like a follower, so that it can request the
+//! hand-over. On a closed network, both must be among the [`Guests`].
 
 use super::PeerBook;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -75,8 +76,8 @@ impl fmt::Debug for Authenticator {
 }
 
 impl Authenticator {
-    /// For replica `node`, which signs with `signer`; a follower never signs. Peers that prove to be replicas are added
-    /// to `peer_book` once connected.
+    /// For replica `node`, which signs with `signer`; a follower never signs. Peers that prove to
+    /// be replicas are added to `peer_book` once connected.
     #[must_use]
     pub fn new(
         node: NodeId,
@@ -102,8 +103,9 @@ impl Authenticator {
         Authenticator { roster, ..self }
     }
 
-    /// Lets these peers in if they claim a key that is not known here yet, to ask them for hand-overs. They count as no replica. Without this, a
-    /// node could not join through a replica whose seat is newer than all that it knows.
+    /// Lets these peers in if they claim a key that is not known here yet, to ask them for
+    /// hand-overs. They count as no replica. Without this, a node could not join through a replica
+    /// whose seat is newer than all that it knows.
     #[must_use]
     pub fn trusting(self, trusted: Vec<PeerId>) -> Authenticator {
         Authenticator { trusted, ..self }
@@ -116,13 +118,18 @@ impl Authenticator {
     }
 
     fn admit_guest(&self, peer: &PeerId) -> Result<PeerRole, String> {
-        let refusal = || format!("it has no seat in this closed network; if it is your node, add --admit {peer}");
+        let refusal = || {
+            format!("it has no seat in this closed network; if it is your node, add --admit {peer}")
+        };
         self.guests.has(peer).then_some(PeerRole::Other).ok_or_else(refusal)
     }
 
     fn digest(&self, node: NodeId, challenge: &Challenge) -> Digest {
         let (speaker, listener) = (challenge.speaker.to_bytes(), challenge.listener.to_bytes());
-        hash::hash_of(Domain::Handshake, &(self.genesis_hash, node, speaker, listener, challenge.nonce))
+        hash::hash_of(
+            Domain::Handshake,
+            &(self.genesis_hash, node, speaker, listener, challenge.nonce),
+        )
     }
 
     /// The role of a peer that claims to have had seat `node` from epoch `since` on.
@@ -134,23 +141,27 @@ impl Authenticator {
         signature: &Signature,
     ) -> Result<PeerRole, String> {
         let known = self.roster.of(node.shard);
-        let Some((known, keys)) = known.as_ref().and_then(|known| Some((known, known.at(since).keys(node.replica)?)))
+        let Some((known, keys)) =
+            known.as_ref().and_then(|known| Some((known, known.at(since).keys(node.replica)?)))
         else {
             return Err(format!("the genesis has no replica {node}"));
         };
-        let is_signed_by = |key: &PublicKey| key.verify(self.digest(node, challenge).as_bytes(), signature);
+        let is_signed_by =
+            |key: &PublicKey| key.verify(self.digest(node, challenge).as_bytes(), signature);
         if since > known.newest().since() {
-            // A replica that has missed the last signature of the closing header may have nobody else to get it from.
+            // A replica that has missed the last signature of the closing header may have nobody
+            // else to get it from.
             let is_announced = self.peer_book.announced().is_some_and(|key| is_signed_by(&key));
             // A stolen identity must not take the place of a replica.
-            let is_named =
-                self.trusted.contains(&challenge.speaker) && self.peer_book.node(&challenge.speaker).is_none();
+            let is_named = self.trusted.contains(&challenge.speaker)
+                && self.peer_book.node(&challenge.speaker).is_none();
             return match is_announced || is_named {
                 // One name for all who hold the announced key: they cannot be many peers.
                 true if is_announced => Ok(PeerRole::Member(Vec::new())),
                 true => Ok(PeerRole::Member(challenge.speaker.to_bytes())),
                 false => Err(format!(
-                    "it claims seat {node} from epoch {since} on, and that hand-over is not known here yet"
+                    "it claims seat {node} from epoch {since} on, and that hand-over is not known \
+                     here yet"
                 )),
             };
         }
@@ -165,11 +176,15 @@ impl Authenticator {
         }
         if node == self.node {
             // Two replicas with one key would sign conflicting votes.
-            return Err(format!("it holds the consensus key of replica {node}, which is ours: {DOUBLED}"));
+            return Err(format!(
+                "it holds the consensus key of replica {node}, which is ours: {DOUBLED}"
+            ));
         }
         if let Some(left) = self.peer_book.shut(node) {
             let seconds = left.as_secs();
-            return Err(format!("replica {node} has sent invalid messages and is refused for {seconds} s"));
+            return Err(format!(
+                "replica {node} has sent invalid messages and is refused for {seconds} s"
+            ));
         }
         Ok(PeerRole::Member(node.to_bytes()))
     }
@@ -184,7 +199,10 @@ impl Admission for Authenticator {
         let signer = self.signer.lock().unwrap_or_else(PoisonError::into_inner);
         let (key, signature) = (signer.key(), signer.sign(&digest));
         let first = |known: Arc<smt_types::Succession>| {
-            known.committees().find(|committee| committee.seats(self.node.replica, &key)).map(|first| first.since())
+            known
+                .committees()
+                .find(|committee| committee.seats(self.node.replica, &key))
+                .map(|first| first.since())
         };
         match self.roster.of(self.node.shard).and_then(first).unwrap_or_default() {
             Epoch(0) => Proof::Replica(self.node, signature).to_bytes(),
@@ -195,13 +213,18 @@ impl Admission for Authenticator {
     /// Verifies a proof. A replica's takes one signature check, some 50 µs.
     fn judge(&self, challenge: &Challenge, proof: &[u8]) -> Result<PeerRole, String> {
         match Proof::from_bytes(proof, PROOF_BYTES_MAX) {
-            Ok(Proof::Replica(node, signature)) => self.admit(node, Epoch(0), challenge, &signature),
-            Ok(Proof::Successor(node, since, signature)) => self.admit(node, since, challenge, &signature),
+            Ok(Proof::Replica(node, signature)) => {
+                self.admit(node, Epoch(0), challenge, &signature)
+            }
+            Ok(Proof::Successor(node, since, signature)) => {
+                self.admit(node, since, challenge, &signature)
+            }
             // Otherwise a stolen identity could take the replica's connection.
             Ok(Proof::Follower) => match self.peer_book.node(&challenge.speaker) {
-                Some(node) => {
-                    Err(format!("it has the peer id of replica {node}, but does not prove to have its consensus key"))
-                }
+                Some(node) => Err(format!(
+                    "it has the peer id of replica {node}, but does not prove to have its \
+                     consensus key"
+                )),
                 None => self.admit_guest(&challenge.speaker),
             },
             Err(error) => Err(error.to_string()),
@@ -209,8 +232,11 @@ impl Admission for Authenticator {
     }
 
     fn enter(&self, member: &[u8], peer: PeerId) {
-        // `judge` has made these bytes: a replica, or a peer that is let in to be asked for hand-overs.
-        let Ok(node) = NodeId::from_bytes(member, PROOF_BYTES_MAX) else { return self.peer_book.unbind(&peer) };
+        // `judge` has made these bytes: a replica, or a peer that is let in to be asked for
+        // hand-overs.
+        let Ok(node) = NodeId::from_bytes(member, PROOF_BYTES_MAX) else {
+            return self.peer_book.unbind(&peer);
+        };
         if let Some(before) = self.peer_book.bind(node, peer) {
             warn!(%node, %peer, %before, "a replica has changed its peer id");
         }
@@ -253,7 +279,9 @@ mod tests {
 
     /// Does what a swarm does after a valid proof.
     fn enter(keeper: &Authenticator, challenge: &Challenge, proof: &[u8]) {
-        let Ok(PeerRole::Member(member)) = keeper.judge(challenge, proof) else { panic!("no member") };
+        let Ok(PeerRole::Member(member)) = keeper.judge(challenge, proof) else {
+            panic!("no member")
+        };
         keeper.enter(&member, challenge.speaker);
     }
 
@@ -261,7 +289,8 @@ mod tests {
     fn a_proof_is_for_one_replica_one_connection_and_one_network() {
         let net = Both::new(1);
         let peer_book = Arc::new(PeerBook::default());
-        let (one, two) = (net.keeper(node(1), node(1), &peer_book), net.keeper(node(2), node(2), &peer_book));
+        let (one, two) =
+            (net.keeper(node(1), node(1), &peer_book), net.keeper(node(2), node(2), &peer_book));
         let now = challenge(1);
         let proof = one.introduce(&now);
         enter(&two, &now, &proof);
@@ -274,7 +303,10 @@ mod tests {
         ] {
             assert!(two.judge(&other, &proof).unwrap_err().contains("not signed"), "{what}");
         }
-        let foreign = Authenticator { genesis_hash: Digest([1; 32]), ..net.keeper(node(2), node(2), &peer_book) };
+        let foreign = Authenticator {
+            genesis_hash: Digest([1; 32]),
+            ..net.keeper(node(2), node(2), &peer_book)
+        };
         assert!(foreign.judge(&now, &proof).unwrap_err().contains("not signed"));
         // Every bit and the length count.
         for at in 0..proof.len() * 8 {
@@ -311,7 +343,8 @@ mod tests {
         let (net, peer_book, now) = (Both::new(1), Arc::new(PeerBook::default()), challenge(1));
         let two = net.keeper(node(2), node(2), &peer_book);
         let new = ReplicaSecrets::development(2, node(1));
-        let proof = Proof::Successor(node(1), Epoch(9), new.sign(&two.digest(node(1), &now))).to_bytes();
+        let proof =
+            Proof::Successor(node(1), Epoch(9), new.sign(&two.digest(node(1), &now))).to_bytes();
         assert!(two.judge(&now, &proof).unwrap_err().contains("not known here"));
         peer_book.announce(Some(ReplicaSecrets::development(3, node(1)).key()));
         assert!(two.judge(&now, &proof).is_err(), "another key is announced");
@@ -330,7 +363,8 @@ mod tests {
     fn a_new_identity_takes_the_place_and_a_stolen_one_takes_nothing() {
         let net = Both::new(1);
         let peer_book = Arc::new(PeerBook::default());
-        let (one, two) = (net.keeper(node(1), node(1), &peer_book), net.keeper(node(2), node(2), &peer_book));
+        let (one, two) =
+            (net.keeper(node(1), node(1), &peer_book), net.keeper(node(2), node(2), &peer_book));
         let (old, new) = (challenge(1), challenge(2));
         let follower = Proof::Follower.to_bytes();
         assert_eq!(two.judge(&old, &follower), Ok(PeerRole::Other));

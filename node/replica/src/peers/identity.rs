@@ -1,8 +1,8 @@
 //! A node's identity on the network: `STATE/identity.key`, created by `smt-node init`.
 //!
-//! The identity authenticates connections. Votes are signed with the consensus key in the key file. With this file, the
-//! key file's identity is not used, so the two secrets can be stored, lost and replaced separately. Only the owner may
-//! read the file (mode 0600).
+//! The identity authenticates connections. Votes are signed with the consensus key in the key file.
+//! With this file, the key file's identity is not used, so the two secrets can be stored, lost and
+//! replaced separately. Only the owner may read the file (mode 0600).
 
 use serde::Deserialize;
 use smt_base::durable;
@@ -90,17 +90,24 @@ impl Identity {
         let mut seed = Zeroizing::new([0u8; 32]);
         getrandom::fill(seed.as_mut()).map_err(IdentityError::Random)?;
         let identity = Identity::new(seed)?;
-        let failed = |operation, file: &Path, source| IdentityError::Io { operation, file: file.to_owned(), source };
+        let failed = |operation, file: &Path, source| IdentityError::Io {
+            operation,
+            file: file.to_owned(),
+            source,
+        };
         durable::make_dir(dir).map_err(|source| failed("making", dir, source))?;
         let file = dir.join(FILE);
         let hex = Zeroizing::new(hex::encode(identity.seed.as_slice()));
         let text = Zeroizing::new(format!(
-            "# The secret key of peer {}. Whoever has it can impersonate this node, but cannot vote.\nversion = {VERSION}\nidentity = \"{}\"\n",
+            "# The secret key of peer {}. Whoever has it can impersonate this node, but cannot \
+             vote.\nversion = {VERSION}\nidentity = \"{}\"\n",
             identity.peer, *hex
         ));
         match durable::create(&file, text.as_bytes()).and_then(|()| durable::give_to_owner(&file)) {
             Ok(()) => Ok(identity),
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Err(IdentityError::Exists(file)),
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+                Err(IdentityError::Exists(file))
+            }
             Err(source) => Err(failed("writing", &file, source)),
         }
     }
@@ -111,7 +118,8 @@ impl Identity {
     /// [`IdentityError`].
     pub fn read(dir: &Path) -> Result<Option<Identity>, IdentityError> {
         let file = dir.join(FILE);
-        let failed = |source| IdentityError::Io { operation: "reading", file: file.clone(), source };
+        let failed =
+            |source| IdentityError::Io { operation: "reading", file: file.clone(), source };
         match durable::foreign_mode(&file) {
             Ok(0) => {}
             Ok(_) => return Err(IdentityError::TooOpen { file }),
@@ -119,7 +127,10 @@ impl Identity {
             Err(source) => return Err(failed(source)),
         }
         let bytes = Zeroizing::new(durable::read(&file, BYTES_MAX).map_err(failed)?);
-        let malformed = |detail: &str| IdentityError::Malformed { file: file.clone(), detail: detail.to_owned() };
+        let malformed = |detail: &str| IdentityError::Malformed {
+            file: file.clone(),
+            detail: detail.to_owned(),
+        };
         let text = smt_base::text::decode(&bytes).map_err(|error| malformed(&error.to_string()))?;
         smt_base::version::check_toml(&file, &bytes, VERSION)?;
         // Only the message: the whole error quotes the line, and with it the secret.

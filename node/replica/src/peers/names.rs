@@ -1,5 +1,5 @@
-//! Resolves host names in multiaddrs, since the swarm only uses IP addresses. Names are resolved again whenever a
-//! replica is missing: its address may have changed.
+//! Resolves host names in multiaddrs, since the swarm only uses IP addresses. Names are resolved
+//! again whenever a replica is missing: its address may have changed.
 
 use smt_base::host::{Named, multiaddr, socket_addr};
 use smt_gossip::Multiaddr;
@@ -19,7 +19,8 @@ impl Names {
     /// The names in these multiaddrs, not resolved yet.
     #[must_use]
     pub fn new<'a>(addrs: impl IntoIterator<Item = &'a Multiaddr>) -> Names {
-        let texts = addrs.into_iter().map(ToString::to_string).filter(|text| Named::read(text).is_some());
+        let texts =
+            addrs.into_iter().map(ToString::to_string).filter(|text| Named::read(text).is_some());
         Names(Mutex::new(texts.map(|text| (text, Vec::new())).collect()))
     }
 
@@ -29,7 +30,13 @@ impl Names {
         let text = addr.to_string();
         match socket_addr(&text) {
             Some(addr) => vec![addr],
-            None => self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&text).cloned().unwrap_or_default(),
+            None => self
+                .0
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .get(&text)
+                .cloned()
+                .unwrap_or_default(),
         }
     }
 
@@ -39,9 +46,11 @@ impl Names {
         self.of(addr).into_iter().map(multiaddr).collect()
     }
 
-    /// Resolves all names. Returns whether an address has changed. A name that cannot be resolved keeps its addresses.
+    /// Resolves all names. Returns whether an address has changed. A name that cannot be resolved
+    /// keeps its addresses.
     pub async fn look_up(self: Arc<Self>) -> bool {
-        let texts: Vec<String> = self.0.lock().unwrap_or_else(PoisonError::into_inner).keys().cloned().collect();
+        let texts: Vec<String> =
+            self.0.lock().unwrap_or_else(PoisonError::into_inner).keys().cloned().collect();
         let looks = texts.into_iter().map(|text| async move {
             let Named { host, port, fits } = Named::read(&text)?;
             let found = tokio::time::timeout(PATIENCE, tokio::net::lookup_host((host, port))).await;
@@ -83,7 +92,10 @@ mod tests {
         assert_eq!(names.of(&name), []);
         assert!(names.clone().look_up().await);
         assert_eq!(names.of(&name), ["127.0.0.1:7".parse().unwrap()]);
-        assert_eq!((names.of(&nowhere), names.of(&fixed)), (vec![], vec!["10.0.0.1:7".parse().unwrap()]));
+        assert_eq!(
+            (names.of(&nowhere), names.of(&fixed)),
+            (vec![], vec!["10.0.0.1:7".parse().unwrap()])
+        );
         assert!(!names.clone().look_up().await, "nothing has moved");
     }
 }

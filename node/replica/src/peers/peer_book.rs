@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{PoisonError, RwLock, RwLockReadGuard};
 use std::time::{Duration, Instant};
 
-/// Each replica has one peer and each peer one replica, so there are at most as many entries as replicas in the
-/// genesis.
+/// Each replica has one peer and each peer one replica, so there are at most as many entries as
+/// replicas in the genesis.
 #[derive(Debug, Default)]
 pub struct PeerBook {
     tables: RwLock<Tables>,
@@ -82,7 +82,11 @@ impl PeerBook {
     #[must_use]
     pub fn of_shard(&self, shard: ShardAddress) -> Vec<(NodeId, PeerId)> {
         let seat = |replica| NodeId { shard, replica: ReplicaIndex(replica) };
-        self.read().peers.range(seat(0)..=seat(u8::MAX)).map(|(node, peer)| (*node, *peer)).collect()
+        self.read()
+            .peers
+            .range(seat(0)..=seat(u8::MAX))
+            .map(|(node, peer)| (*node, *peer))
+            .collect()
     }
 
     /// The replicas among `peers`, in shard and replica order.
@@ -91,7 +95,8 @@ impl PeerBook {
         peers.into_iter().filter_map(|peer| Some((self.node(&peer)?, peer))).collect()
     }
 
-    /// The key that a cut of the own shard has announced for a seat, until its committee takes over here.
+    /// The key that a cut of the own shard has announced for a seat, until its committee takes over
+    /// here.
     pub(super) fn announced(&self) -> Option<PublicKey> {
         *self.announced.read().unwrap_or_else(PoisonError::into_inner)
     }
@@ -109,7 +114,8 @@ impl PeerBook {
         }
     }
 
-    /// Records that `peer` has proven to be `node`. Returns the replica's previous peer, if it was another.
+    /// Records that `peer` has proven to be `node`. Returns the replica's previous peer, if it was
+    /// another.
     pub fn bind(&self, node: NodeId, peer: PeerId) -> Option<PeerId> {
         if self.node(&peer) == Some(node) {
             return None;

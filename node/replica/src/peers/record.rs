@@ -1,14 +1,16 @@
-//! Address records: a replica signs its addresses with its consensus key, so anybody can pass them on.
+//! Address records: a replica signs its addresses with its consensus key, so anybody can pass them
+//! on.
 //!
 //! ```text
 //! record = node · peer id · sequence number: u64 · 1 to ADDRESSES_MAX addresses, each an IP address and a port
 //! signed = BLAKE3 in the domain `AddressRecord` of (genesis hash, record)
 //! ```
 //!
-//! The record with the highest sequence number counts. An honest replica never signs two with the same number; if it
-//! happens, the higher digest counts, so that all nodes agree. A record only tells where to connect: the handshake
-//! proves who answers. The harm of false records is limited: addresses must be those of single machines, there are at
-//! most [`ADDRESSES_MAX`], and failed connections are retried ever more rarely.
+//! The record with the highest sequence number counts. An honest replica never signs two with the
+//! same number; if it happens, the higher digest counts, so that all nodes agree. A record only
+//! tells where to connect: the handshake proves who answers. The harm of false records is limited:
+//! addresses must be those of single machines, there are at most [`ADDRESSES_MAX`], and failed
+//! connections are retried ever more rarely.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::Roster;
@@ -69,9 +71,15 @@ pub enum RecordError {
 }
 
 impl AddressRecord {
-    /// The record of replica `node` with identity `peer` and the first [`ADDRESSES_MAX`] of `addresses`.
+    /// The record of replica `node` with identity `peer` and the first [`ADDRESSES_MAX`] of
+    /// `addresses`.
     #[must_use]
-    pub fn new(node: NodeId, peer: PeerId, sequence: u64, addresses: &[SocketAddr]) -> AddressRecord {
+    pub fn new(
+        node: NodeId,
+        peer: PeerId,
+        sequence: u64,
+        addresses: &[SocketAddr],
+    ) -> AddressRecord {
         let addresses = addresses.iter().map(|addr| (addr.ip(), addr.port())).collect();
         AddressRecord {
             node,
@@ -90,7 +98,10 @@ impl AddressRecord {
     /// The addresses.
     #[must_use]
     pub fn multiaddrs(&self) -> Vec<Multiaddr> {
-        self.addresses.iter().map(|(ip, port)| smt_base::host::multiaddr(SocketAddr::new(*ip, *port))).collect()
+        self.addresses
+            .iter()
+            .map(|(ip, port)| smt_base::host::multiaddr(SocketAddr::new(*ip, *port)))
+            .collect()
     }
 
     /// Whether `other` has the same content, apart from the sequence number.
@@ -120,23 +131,33 @@ impl AddressRecord {
     }
 }
 
-/// Whether this is the address of a single machine. Loopback counts only for nodes on the same machine: others would
-/// connect to themselves.
+/// Whether this is the address of a single machine. Loopback counts only for nodes on the same
+/// machine: others would connect to themselves.
 #[must_use]
 pub fn is_plain(addr: SocketAddr, loopback: bool) -> bool {
     let ip = addr.ip();
     let broadcast = matches!(ip, IpAddr::V4(ip) if ip.is_broadcast());
-    addr.port() != 0 && !ip.is_unspecified() && !ip.is_multicast() && !broadcast && (loopback || !ip.is_loopback())
+    addr.port() != 0
+        && !ip.is_unspecified()
+        && !ip.is_multicast()
+        && !broadcast
+        && (loopback || !ip.is_loopback())
 }
 
 impl SignedRecord {
-    /// Verifies a record and returns its key. `loopback`: whether this node itself uses its machine's loopback address.
+    /// Verifies a record and returns its key. `loopback`: whether this node itself uses its
+    /// machine's loopback address.
     ///
     /// Takes one signature check, some 50 µs.
     ///
     /// # Errors
     /// [`RecordError`].
-    pub fn check(&self, genesis_hash: Digest, roster: &Roster, loopback: bool) -> Result<PublicKey, RecordError> {
+    pub fn check(
+        &self,
+        genesis_hash: Digest,
+        roster: &Roster,
+        loopback: bool,
+    ) -> Result<PublicKey, RecordError> {
         let SignedRecord { record, signature } = self;
         let known = roster.of(record.node.shard).ok_or(RecordError::NoSuchReplica(record.node))?;
         let seats = known.committees().filter_map(|committee| committee.keys(record.node.replica));
@@ -163,7 +184,8 @@ impl SignedRecord {
     /// Whether this record replaces `other`, of the same replica.
     #[must_use]
     pub fn supersedes(&self, other: &SignedRecord, genesis_hash: Digest) -> bool {
-        let rank = |signed: &SignedRecord| (signed.record.sequence, signed.record.digest(genesis_hash));
+        let rank =
+            |signed: &SignedRecord| (signed.record.sequence, signed.record.digest(genesis_hash));
         rank(self) > rank(other)
     }
 }

@@ -1,7 +1,7 @@
 //! The newest address record of each replica, also kept in the file `STATE/addresses`.
 //!
-//! There is at most one record per replica, of at most [`RECORD_BYTES_MAX`] bytes. The file is only a cache:
-//! invalid records in it are ignored, and it may be lost.
+//! There is at most one record per replica, of at most [`RECORD_BYTES_MAX`] bytes. The file is only
+//! a cache: invalid records in it are ignored, and it may be lost.
 
 use super::record::{AddressRecord, RECORD_BYTES_MAX, RecordError, SignedRecord};
 use smt_base::durable;
@@ -70,12 +70,14 @@ impl Records {
         Ok(self.keep(key, signed).then_some(record))
     }
 
-    /// The record in `bytes`, if replica `node` has signed it with another identity than `peer`, even if it is not the
-    /// newest.
+    /// The record in `bytes`, if replica `node` has signed it with another identity than `peer`,
+    /// even if it is not the newest.
     pub(super) fn double(&self, node: NodeId, peer: PeerId, bytes: &[u8]) -> Option<AddressRecord> {
         let signed = SignedRecord::from_bytes(bytes, RECORD_BYTES_MAX).ok()?;
-        let is_other = signed.record.node == node && signed.record.peer().is_some_and(|other| other != peer);
-        (is_other && signed.check(self.genesis_hash, &self.roster, self.loopback).is_ok()).then_some(signed.record)
+        let is_other =
+            signed.record.node == node && signed.record.peer().is_some_and(|other| other != peer);
+        (is_other && signed.check(self.genesis_hash, &self.roster, self.loopback).is_ok())
+            .then_some(signed.record)
     }
 
     fn known(&self, node: NodeId) -> Option<SignedRecord> {
@@ -87,7 +89,10 @@ impl Records {
             .cloned()
     }
 
-    fn current<'a>(&self, (key, signed): &'a (PublicKey, SignedRecord)) -> Option<&'a SignedRecord> {
+    fn current<'a>(
+        &self,
+        (key, signed): &'a (PublicKey, SignedRecord),
+    ) -> Option<&'a SignedRecord> {
         let NodeId { shard, replica } = signed.record.node;
         self.roster.newest(shard)?.seats(replica, key).then_some(signed)
     }
@@ -108,9 +113,17 @@ impl Records {
         self.known(node).map(|signed| signed.record)
     }
 
-    /// Signs a new record for this replica that replaces all earlier ones, unless the newest has the same content. The
-    /// sequence number is `now` (milliseconds since 1970), or one more than the newest if the clock was set back.
-    pub fn announce(&self, node: NodeId, peer: PeerId, addresses: &[SocketAddr], now: u64, signer: &dyn Signer) {
+    /// Signs a new record for this replica that replaces all earlier ones, unless the newest has
+    /// the same content. The sequence number is `now` (milliseconds since 1970), or one more than
+    /// the newest if the clock was set back.
+    pub fn announce(
+        &self,
+        node: NodeId,
+        peer: PeerId,
+        addresses: &[SocketAddr],
+        now: u64,
+        signer: &dyn Signer,
+    ) {
         let newest = self.of(node);
         let next = newest.as_ref().map_or(0, |record| record.sequence.saturating_add(1));
         let record = AddressRecord::new(node, peer, now.max(next), addresses);
@@ -125,12 +138,14 @@ impl Records {
         let newest = self.newest.read().unwrap_or_else(PoisonError::into_inner);
         let from = after.map_or(Bound::Unbounded, Bound::Excluded);
         let later = newest.range((from, Bound::Unbounded));
-        let inside = later.filter(|(node, _)| node.shard.prefix(triangle.level()) == Some(triangle));
+        let inside =
+            later.filter(|(node, _)| node.shard.prefix(triangle.level()) == Some(triangle));
         let current = inside.filter_map(|(_, kept)| self.current(kept));
         current.take(PAGE_MAX).map(smt_types::Canonical::to_bytes).collect()
     }
 
-    /// Reads the file. Returns the number of invalid records in it. One whose key has since lost its seat is only out of date.
+    /// Reads the file. Returns the number of invalid records in it. One whose key has since lost
+    /// its seat is only out of date.
     ///
     /// # Errors
     /// An error of the file system. A missing file counts as empty.
@@ -140,11 +155,16 @@ impl Records {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(0),
             Err(error) => return Err(error),
         };
-        let Ok(kept) = Bounded::<Bounded<u8, RECORD_BYTES_MAX>, FILE_RECORDS_MAX>::from_bytes(&bytes, FILE_BYTES_MAX)
-        else {
+        let Ok(kept) = Bounded::<Bounded<u8, RECORD_BYTES_MAX>, FILE_RECORDS_MAX>::from_bytes(
+            &bytes,
+            FILE_BYTES_MAX,
+        ) else {
             return Ok(1);
         };
-        Ok(kept.iter().filter(|bytes| !matches!(self.learn(bytes), Ok(_) | Err(RecordError::Replaced(_)))).count())
+        Ok(kept
+            .iter()
+            .filter(|bytes| !matches!(self.learn(bytes), Ok(_) | Err(RecordError::Replaced(_))))
+            .count())
     }
 
     /// Writes the file.
@@ -153,8 +173,11 @@ impl Records {
     /// An error of the file system. The old file is then unchanged.
     pub fn save(&self, dir: &Path) -> io::Result<()> {
         let newest = self.newest.read().unwrap_or_else(PoisonError::into_inner);
-        let all: Vec<Vec<u8>> =
-            newest.values().filter_map(|kept| self.current(kept)).map(smt_types::Canonical::to_bytes).collect();
+        let all: Vec<Vec<u8>> = newest
+            .values()
+            .filter_map(|kept| self.current(kept))
+            .map(smt_types::Canonical::to_bytes)
+            .collect();
         drop(newest);
         durable::replace(&dir.join(FILE), &all.to_bytes())
     }
@@ -184,7 +207,8 @@ mod tests {
         }
 
         fn signed(&self, node: NodeId, key: NodeId, sequence: u64, addresses: &[&str]) -> Vec<u8> {
-            let addresses: Vec<SocketAddr> = addresses.iter().map(|text| text.parse().unwrap()).collect();
+            let addresses: Vec<SocketAddr> =
+                addresses.iter().map(|text| text.parse().unwrap()).collect();
             let record = AddressRecord::new(node, peer(node), sequence, &addresses);
             record.sign(self.hash, &ReplicaSecrets::development(1, key)).to_bytes()
         }
@@ -204,8 +228,10 @@ mod tests {
     fn the_newest_record_counts_in_whatever_order_they_come() {
         let world = World::new();
         let at = node(1, 2);
-        let [old, new, twin] = [(5, HERE), (6, &HERE[..1]), (6, &HERE[1..])].map(|(n, to)| world.signed(at, at, n, to));
-        let orders = [[&old, &new, &twin], [&twin, &new, &old], [&new, &old, &twin], [&twin, &old, &new]];
+        let [old, new, twin] = [(5, HERE), (6, &HERE[..1]), (6, &HERE[1..])]
+            .map(|(n, to)| world.signed(at, at, n, to));
+        let orders =
+            [[&old, &new, &twin], [&twin, &new, &old], [&new, &old, &twin], [&twin, &old, &new]];
         let ends = orders.map(|order| {
             let records = world.records(false);
             assert!(records.learn(order[0]).unwrap().is_some());
@@ -214,7 +240,10 @@ mod tests {
             records.of(at).unwrap()
         });
         assert_eq!(ends[0].sequence, 6);
-        assert!(ends.iter().all(|end| *end == ends[0]), "two of one number leave everybody with the same");
+        assert!(
+            ends.iter().all(|end| *end == ends[0]),
+            "two of one number leave everybody with the same"
+        );
         assert_eq!(ends[0].peer(), Some(peer(at)));
     }
 
@@ -227,9 +256,20 @@ mod tests {
         assert_eq!(refused(&world.signed(at, node(0, 2), 1, HERE)), RecordError::Signature(at));
         let none = node(0, 3);
         assert_eq!(refused(&world.signed(none, at, 1, HERE)), RecordError::NoSuchReplica(none));
-        for bad in ["0.0.0.0:1", "10.0.0.1:0", "127.0.0.1:22", "224.0.0.1:1", "255.255.255.255:1", "[::]:1", "[::1]:1"]
-        {
-            assert_eq!(refused(&world.signed(at, at, 1, &["10.0.0.1:9", bad])), RecordError::Address(at), "{bad}");
+        for bad in [
+            "0.0.0.0:1",
+            "10.0.0.1:0",
+            "127.0.0.1:22",
+            "224.0.0.1:1",
+            "255.255.255.255:1",
+            "[::]:1",
+            "[::1]:1",
+        ] {
+            assert_eq!(
+                refused(&world.signed(at, at, 1, &["10.0.0.1:9", bad])),
+                RecordError::Address(at),
+                "{bad}"
+            );
         }
         assert_eq!(refused(&world.signed(at, at, 1, &[])), RecordError::Address(at));
         let good = world.signed(at, at, 1, HERE);
@@ -247,7 +287,13 @@ mod tests {
         assert!(records.learn(&good).unwrap().is_some());
         assert!(good.len() < RECORD_BYTES_MAX);
         // A node on the loopback address finds others there.
-        assert!(world.records(true).learn(&world.signed(at, at, 1, &["127.0.0.1:22"])).unwrap().is_some());
+        assert!(
+            world
+                .records(true)
+                .learn(&world.signed(at, at, 1, &["127.0.0.1:22"]))
+                .unwrap()
+                .is_some()
+        );
     }
 
     #[test]
@@ -265,14 +311,21 @@ mod tests {
         assert_eq!(records.of(at).unwrap().sequence, 901, "nothing new to say");
         records.announce(at, PeerId::random(), &here, 5_000, &signer);
         assert_eq!(records.of(at).unwrap().sequence, 5_000);
-        assert!(world.records(false).learn(&records.page(ShardAddress::ROOT, None)[0]).unwrap().is_some());
+        assert!(
+            world
+                .records(false)
+                .learn(&records.page(ShardAddress::ROOT, None)[0])
+                .unwrap()
+                .is_some()
+        );
     }
 
     #[test]
     fn pages_and_the_file_hold_all_and_damage_costs_what_it_hits() {
         let world = World::new();
         let records = world.records(false);
-        let all: Vec<NodeId> = (0..3).flat_map(|shard| (0..3).map(move |replica| node(shard, replica))).collect();
+        let all: Vec<NodeId> =
+            (0..3).flat_map(|shard| (0..3).map(move |replica| node(shard, replica))).collect();
         all.iter().for_each(|at| drop(records.learn(&world.signed(*at, *at, 1, HERE)).unwrap()));
         assert_eq!(
             (
@@ -294,9 +347,15 @@ mod tests {
         bytes[last] ^= 1;
         std::fs::write(&file, &bytes).unwrap();
         let most = world.records(false);
-        assert_eq!((most.load(dir.path()).unwrap(), most.page(ShardAddress::ROOT, None).len()), (1, 8));
+        assert_eq!(
+            (most.load(dir.path()).unwrap(), most.page(ShardAddress::ROOT, None).len()),
+            (1, 8)
+        );
         std::fs::write(&file, &bytes[..last]).unwrap();
         let none = world.records(false);
-        assert_eq!((none.load(dir.path()).unwrap(), none.page(ShardAddress::ROOT, None).len()), (1, 0));
+        assert_eq!(
+            (none.load(dir.path()).unwrap(), none.page(ShardAddress::ROOT, None).len()),
+            (1, 0)
+        );
     }
 }

@@ -1,9 +1,10 @@
-//! Decides when to ask which replica for address records. Bookkeeping for [`super::discovery`], without clock, network or
-//! disk.
+//! Decides when to ask which replica for address records. Bookkeeping for [`super::discovery`],
+//! without clock, network or disk.
 //!
-//! Each replica gets one request at a time and at most one per [`ASKED_MIN`], and no request waits for another replica.
-//! So a replica that reconnects all the time, answers slowly or always has news does not delay the others. In addition,
-//! a random replica is asked at `draw_at`. Events may bring this moment forward, but never delay it.
+//! Each replica gets one request at a time and at most one per [`ASKED_MIN`], and no request waits
+//! for another replica. So a replica that reconnects all the time, answers slowly or always has
+//! news does not delay the others. In addition, a random replica is asked at `draw_at`. Events may
+//! bring this moment forward, but never delay it.
 
 use smt_types::message::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +14,8 @@ use std::time::{Duration, Instant};
 pub(super) const ASKED_MIN: Duration = Duration::from_secs(1);
 /// Shortest time between two writes of the file.
 pub(super) const SAVED_MIN: Duration = Duration::from_secs(2);
-/// First wait before asking a random replica while partners are missing. It doubles up to [`MISSING_MAX`].
+/// First wait before asking a random replica while partners are missing. It doubles up to
+/// [`MISSING_MAX`].
 const MISSING_MIN: Duration = Duration::from_millis(500);
 /// Longest such wait.
 const MISSING_MAX: Duration = Duration::from_secs(15);
@@ -69,7 +71,9 @@ impl Schedule {
 
     /// A replica to be asked now; [`Schedule::done`] has to follow.
     pub(super) fn next(&mut self, now: Instant) -> Option<NodeId> {
-        let may = |node: &&NodeId| !self.under_way.contains(*node) && self.due(node).is_none_or(|due| due <= now);
+        let may = |node: &&NodeId| {
+            !self.under_way.contains(*node) && self.due(node).is_none_or(|due| due <= now)
+        };
         let node = *self.wanted.iter().find(may)?;
         self.wanted.remove(&node);
         self.under_way.insert(node);
@@ -83,11 +87,17 @@ impl Schedule {
     }
 
     /// Whether to ask a random replica now. `is_settled`: no partner is missing.
-    pub(super) fn draw(&mut self, now: Instant, lot: u8, is_settled: impl FnOnce() -> bool) -> bool {
+    pub(super) fn draw(
+        &mut self,
+        now: Instant,
+        lot: u8,
+        is_settled: impl FnOnce() -> bool,
+    ) -> bool {
         if now < self.draw_at {
             return false;
         }
-        self.wait = if is_settled() { SETTLED } else { self.wait.saturating_mul(2).min(MISSING_MAX) };
+        self.wait =
+            if is_settled() { SETTLED } else { self.wait.saturating_mul(2).min(MISSING_MAX) };
         self.draw_at = later(now, jitter(self.wait, lot));
         true
     }
@@ -108,7 +118,8 @@ impl Schedule {
         due
     }
 
-    /// When to look again if nothing happens before. Running requests end with an event of their own.
+    /// When to look again if nothing happens before. Running requests end with an event of their
+    /// own.
     pub(super) fn wake(&self) -> Instant {
         let waiting = self.wanted.iter().filter(|node| !self.under_way.contains(*node));
         let due = waiting.filter_map(|node| self.due(node));
@@ -178,7 +189,10 @@ mod tests {
         assert_eq!(schedule.wake(), late + ms(60_000), "its answer comes first");
         schedule.done(node(1));
         assert_eq!(schedule.wake(), late + ASKED_MIN);
-        assert_eq!((schedule.next(late + ms(999)), schedule.next(late + ASKED_MIN)), (None, Some(node(1))));
+        assert_eq!(
+            (schedule.next(late + ms(999)), schedule.next(late + ASKED_MIN)),
+            (None, Some(node(1)))
+        );
     }
 
     #[test]
@@ -197,7 +211,10 @@ mod tests {
         let (mut now, mut waits) = (start, Vec::new());
         for settled in [false, false, false, false, false, false, true] {
             let wake = schedule.wake();
-            assert!(!schedule.draw(wake - ms(1), 255, || settled) && schedule.draw(wake, 255, || settled));
+            assert!(
+                !schedule.draw(wake - ms(1), 255, || settled)
+                    && schedule.draw(wake, 255, || settled)
+            );
             waits.push((wake - now).as_millis());
             now = wake;
         }

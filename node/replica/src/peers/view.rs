@@ -30,7 +30,8 @@ pub struct NetworkView {
     pub clock: Clock,
     /// What else is known.
     pub about: About,
-    /// The keys for proofs, if the network has any. Reading them is slow, so it waits for the first proof.
+    /// The keys for proofs, if the network has any. Reading them is slow, so it waits for the first
+    /// proof.
     pub proof_key: OnceLock<Option<NetworkKey>>,
 }
 

@@ -1,10 +1,12 @@
-//! Connects to shards outside the own district while clients' requests are forwarded to them. Credits need no visits, because they travel
-//! between partners.
+//! Connects to shards outside the own district while clients' requests are forwarded to them.
+//! Credits need no visits, because they travel between partners.
 //!
-//! A *visit* dials the replica of the own index, and all of the shard if that one does not answer. If none does, it looks for newer address
-//! records. Replicas know those of adjacent shards, so the search walks towards the shard in at most seven steps.
+//! A *visit* dials the replica of the own index, and all of the shard if that one does not answer.
+//! If none does, it looks for newer address records. Replicas know those of adjacent shards, so the
+//! search walks towards the shard in at most seven steps.
 //!
-//! Within its district, a replica visits a shard only if its partner there is not enough for a forwarded request.
+//! Within its district, a replica visits a shard only if its partner there is not enough for a
+//! forwarded request.
 
 use super::discovery::fetch;
 use super::{Names, NetworkView};
@@ -69,10 +71,12 @@ impl Visits {
         }
     }
 
-    /// Dials a further replica of a shard, because the usual one has failed or needs a witness. Waits for it only the first time, and
-    /// only if the shard is alive, so that dead replicas do not slow requests down.
+    /// Dials a further replica of a shard, because the usual one has failed or needs a witness.
+    /// Waits for it only the first time, and only if the shard is alive, so that dead replicas do
+    /// not slow requests down.
     pub async fn reach_another(&self, node: NodeId) {
-        let is_partner = || self.node.is_follower() || self.view.network.partners(self.node).contains(&node);
+        let is_partner =
+            || self.node.is_follower() || self.view.network.partners(self.node).contains(&node);
         if node.shard == self.node.shard || (self.is_near(node.shard) && is_partner()) {
             return;
         }
@@ -88,7 +92,8 @@ impl Visits {
         self.view.peer_book.peer(node).filter(|peer| self.swarm.version(peer).is_some())
     }
 
-    /// Ends idle visits, and looks for partners that no connected replica knows, until the task is aborted.
+    /// Ends idle visits, and looks for partners that no connected replica knows, until the task is
+    /// aborted.
     pub(crate) async fn run(self: Arc<Self>) {
         loop {
             tokio::time::sleep(SEARCHES_APART).await;
@@ -96,7 +101,8 @@ impl Visits {
             if district(self.node.shard) == ShardAddress::ROOT {
                 continue;
             }
-            let partners = self.view.network.partners(self.node).into_iter().map(|partner| partner.shard);
+            let partners =
+                self.view.network.partners(self.node).into_iter().map(|partner| partner.shard);
             let random = RandomState::new();
             let missing = partners.filter(|shard| self.connected(*shard).is_none());
             if let Some(shard) = missing.min_by_key(|shard| random.hash_one(shard)) {
@@ -123,7 +129,11 @@ impl Visits {
         }
         let used = Instant::now();
         let visit = shards.entry(shard).or_insert_with(|| {
-            let listed = self.view.network.seats(shard).filter_map(|seat| self.view.about.addresses.get(&seat));
+            let listed = self
+                .view
+                .network
+                .seats(shard)
+                .filter_map(|seat| self.view.about.addresses.get(&seat));
             let names = Arc::new(Names::new(listed.map(|entry| &entry.addr)));
             Visit { used, searched: None, names, dialled: BTreeMap::new() }
         });
@@ -131,7 +141,11 @@ impl Visits {
         change(visit)
     }
 
-    fn end_where(&self, shards: &mut BTreeMap<ShardAddress, Visit>, is_over: impl Fn(&Visit) -> bool) {
+    fn end_where(
+        &self,
+        shards: &mut BTreeMap<ShardAddress, Visit>,
+        is_over: impl Fn(&Visit) -> bool,
+    ) {
         shards.retain(|_, visit| {
             let is_over = is_over(visit);
             if is_over {
@@ -145,17 +159,25 @@ impl Visits {
     fn dial(&self, node: NodeId) -> Option<PeerId> {
         let (record, listed) = (self.view.records.of(node), self.view.about.addresses.get(&node));
         self.with_visit(node.shard, |visit| {
-            let peer = record.as_ref().and_then(|record| record.peer()).or(listed.map(|entry| entry.peer))?;
+            let peer = record
+                .as_ref()
+                .and_then(|record| record.peer())
+                .or(listed.map(|entry| entry.peer))?;
             // A record may claim the peer id of another replica.
-            if node == self.node || self.view.peer_book.node(&peer).is_some_and(|owner| owner != node) {
+            if node == self.node
+                || self.view.peer_book.node(&peer).is_some_and(|owner| owner != node)
+            {
                 return None;
             }
             let listed = listed.filter(|entry| entry.peer == peer);
-            let mut addrs = listed.map(|entry| visit.names.multiaddrs(&entry.addr)).unwrap_or_default();
+            let mut addrs =
+                listed.map(|entry| visit.names.multiaddrs(&entry.addr)).unwrap_or_default();
             addrs.extend(record.iter().flat_map(|record| record.multiaddrs()));
             addrs.dedup();
             self.swarm.visit(peer, addrs);
-            if let Some(outdated) = visit.dialled.insert(node, peer).filter(|before| *before != peer) {
+            if let Some(outdated) =
+                visit.dialled.insert(node, peer).filter(|before| *before != peer)
+            {
                 self.swarm.leave(outdated);
             }
             Some(peer)
@@ -169,7 +191,11 @@ impl Visits {
 
     /// A connected replica of a shard.
     fn connected(&self, shard: ShardAddress) -> Option<(NodeId, PeerId)> {
-        self.view.peer_book.of_shard(shard).into_iter().find(|(_, peer)| self.swarm.version(peer).is_some())
+        self.view
+            .peer_book
+            .of_shard(shard)
+            .into_iter()
+            .find(|(_, peer)| self.swarm.version(peer).is_some())
     }
 
     async fn wait(&self, shard: ShardAddress, patience: Duration) {
@@ -185,7 +211,9 @@ impl Visits {
             if visit.searched.is_none_or(|since| since.elapsed() >= SEARCHES_APART) {
                 visit.searched = Some(Instant::now());
                 let visits = self.clone();
-                tokio::spawn(async move { tokio::time::timeout(SEARCHES_APART, visits.search(shard)).await });
+                tokio::spawn(async move {
+                    tokio::time::timeout(SEARCHES_APART, visits.search(shard)).await
+                });
             }
             visit.searched
         })
@@ -202,24 +230,28 @@ impl Visits {
     async fn connect(&self, shard: ShardAddress) -> Option<(NodeId, PeerId)> {
         self.with_visit(shard, |visit| visit.names.clone()).look_up().await;
         for seats in [vec![self.counterpart(shard)?], self.view.network.seats(shard).collect()] {
-            if self.connected(shard).is_none() && seats.into_iter().filter_map(|seat| self.dial(seat)).count() > 0 {
+            if self.connected(shard).is_none()
+                && seats.into_iter().filter_map(|seat| self.dial(seat)).count() > 0
+            {
                 self.wait(shard, CONNECTING).await;
             }
         }
         self.connected(shard)
     }
 
-    /// Connects to a shard by way of ever nearer ones. Each walk draws its way, so a dead or lying replica does not stop the next.
+    /// Connects to a shard by way of ever nearer ones. Each walk draws its way, so a dead or lying
+    /// replica does not stop the next.
     async fn walk_to(&self, target: ShardAddress) -> Option<()> {
         let random = RandomState::new();
         let connected = self.view.peer_book.among(self.swarm.connected());
         // The own committee knows the same shards as this node.
-        let order = |(node, _): &(NodeId, PeerId)| (node.shard == self.node.shard, random.hash_one(node));
+        let order =
+            |(node, _): &(NodeId, PeerId)| (node.shard == self.node.shard, random.hash_one(node));
         let (mut guide, mut peer) = connected.into_iter().min_by_key(order)?;
         while guide.shard != target {
             let is_known = !self.fetch(peer, target).await.is_empty();
-            let nearer =
-                adjacent(guide.shard).min_by_key(|shard| (distance(*shard, target), random.hash_one(shard)))?;
+            let nearer = adjacent(guide.shard)
+                .min_by_key(|shard| (distance(*shard, target), random.hash_one(shard)))?;
             let next = if is_known { target } else { nearer };
             if next != target {
                 self.fetch(peer, next).await;

@@ -34,10 +34,22 @@ impl RanOperation {
     fn of(ran: &Ran, item: &Item, time_us: u64) -> Option<RanOperation> {
         let (method, caller) = match item.signed() {
             Some(signed) => (signed.operation.method, Some(signed.operation.caller.address())),
-            None => ran.notes.due.as_ref().map(|due| (due.method, due.credit.as_ref().map(|credit| credit.payer)))?,
+            None => ran
+                .notes
+                .due
+                .as_ref()
+                .map(|due| (due.method, due.credit.as_ref().map(|credit| credit.payer)))?,
         };
         let (object, has_failed) = (item.object()?, ran.outcome.is_err());
-        Some(RanOperation { id: ran.id, object, ordinal: ran.ordinal, method, caller, time_us, has_failed })
+        Some(RanOperation {
+            id: ran.id,
+            object,
+            ordinal: ran.ordinal,
+            method,
+            caller,
+            time_us,
+            has_failed,
+        })
     }
 }
 
@@ -82,9 +94,11 @@ impl RecentOperations {
         step_starts(now_us).map(|start| self.step(start)).collect()
     }
 
-    /// An entry has run. It counts at its own time, so a replica that catches up shows no peak. If the shard's time is ahead, it counts now.
+    /// An entry has run. It counts at its own time, so a replica that catches up shows no peak. If
+    /// the shard's time is ahead, it counts now.
     pub(crate) fn note(&mut self, entry: &Entry, executed: &Executed, now_us: u64) {
-        let (position, time_us) = (entry.signed.header.position, entry.signed.header.dense.time_us.min(now_us));
+        let (position, time_us) =
+            (entry.signed.header.position, entry.signed.header.dense.time_us.min(now_us));
         if position <= self.position {
             return;
         }
@@ -95,7 +109,10 @@ impl RecentOperations {
             step.bytes = step.bytes.saturating_add(used.cost.bytes);
         }
         let objects = Arc::make_mut(&mut step.objects);
-        for operation in executed.with_items(entry).filter_map(|(ran, item)| RanOperation::of(ran, item, time_us)) {
+        for operation in executed
+            .with_items(entry)
+            .filter_map(|(ran, item)| RanOperation::of(ran, item, time_us))
+        {
             step.count = step.count.saturating_add(1);
             if objects.len() < OBJECTS_MAX || objects.contains_key(&operation.object) {
                 let count = objects.entry(operation.object).or_default();

@@ -1,7 +1,8 @@
 //! Measures the time to `final` of the payments that clients have submitted here.
 //!
-//! Only their gateway can do that: other replicas do not see a payment arrive, have other clocks, and may learn late that it is final. A
-//! payment costs a few look-ups in hash maps, and no write to the store.
+//! Only their gateway can do that: other replicas do not see a payment arrive, have other clocks,
+//! and may learn late that it is final. A payment costs a few look-ups in hash maps, and no write
+//! to the store.
 
 use super::steps::Steps;
 use smt_api::schema::LISTED_MAX;
@@ -56,7 +57,8 @@ pub struct RecentPayments {
     pub latencies: Latencies,
 }
 
-/// The beginning of an id. A payer who finds a collision only confuses the times of two own payments.
+/// The beginning of an id. A payer who finds a collision only confuses the times of two own
+/// payments.
 fn key(id: &PaymentId) -> u64 {
     id.0.0.first_chunk().copied().map_or(0, u64::from_le_bytes)
 }
@@ -105,11 +107,20 @@ impl RecentPayments {
     }
 
     /// Payments of a batch are final `now`, which is `now_us` since 1970.
-    pub(crate) fn finish(&mut self, batch: Digest, payments: &[(PaymentId, u16)], now: Instant, now_us: u64) {
+    pub(crate) fn finish(
+        &mut self,
+        batch: Digest,
+        payments: &[(PaymentId, u16)],
+        now: Instant,
+        now_us: u64,
+    ) {
         let step = self.steps.entry(now_us);
         for (id, index) in payments {
             step.count = step.count.saturating_add(1);
-            let Some(timer) = self.timers.iter_mut().find_map(|timers| timers.get_mut(&key(id))) else { continue };
+            let Some(timer) = self.timers.iter_mut().find_map(|timers| timers.get_mut(&key(id)))
+            else {
+                continue;
+            };
             let Timer::Running(arrived) = *timer else { continue };
             let final_us = micros(now.duration_since(arrived));
             *timer = Timer::Stopped { final_us };
@@ -117,7 +128,12 @@ impl RecentPayments {
             step.timed = step.timed.saturating_add(1);
             step.sum_us = step.sum_us.saturating_add(final_us);
             step.max_us = step.max_us.max(final_us);
-            self.newest.push_front(FinalPayment { batch, index: *index, final_us, time_us: now_us });
+            self.newest.push_front(FinalPayment {
+                batch,
+                index: *index,
+                final_us,
+                time_us: now_us,
+            });
             self.newest.truncate(LISTED_MAX);
         }
     }
@@ -142,9 +158,15 @@ mod tests {
         (0..3).for_each(|number| recent.start(&id(number), at(700)));
         // The last one has another gateway.
         recent.finish(Digest::ZERO, &[(id(0), 0), (id(1), 1), (id(3), 2)], at(1_000), 0);
-        assert_eq!(recent.step(0), PaymentStep { count: 3, timed: 2, sum_us: 1_300, max_us: 1_000 });
+        assert_eq!(
+            recent.step(0),
+            PaymentStep { count: 3, timed: 2, sum_us: 1_300, max_us: 1_000 }
+        );
         recent.finish(Digest::ZERO, &[(id(0), 0)], at(9_000), 0);
-        assert_eq!([0, 1, 2, 3].map(|number| recent.final_us(&id(number))), [Some(1_000), Some(300), None, None]);
+        assert_eq!(
+            [0, 1, 2, 3].map(|number| recent.final_us(&id(number))),
+            [Some(1_000), Some(300), None, None]
+        );
     }
 
     #[test]
@@ -154,7 +176,10 @@ mod tests {
             recent.start(&id(number), now);
             recent.finish(Digest::ZERO, &[(id(number), 0)], now, 0);
         }
-        assert_eq!([GENERATION_MAX - 1, GENERATION_MAX].map(|number| recent.final_us(&id(number))), [None, Some(0)]);
+        assert_eq!(
+            [GENERATION_MAX - 1, GENERATION_MAX].map(|number| recent.final_us(&id(number))),
+            [None, Some(0)]
+        );
         assert_eq!(recent.newest().len(), LISTED_MAX);
     }
 }

@@ -1,4 +1,5 @@
-//! Sums over steps of time. Steps begin at multiples of their length, so those of different replicas can be added.
+//! Sums over steps of time. Steps begin at multiples of their length, so those of different
+//! replicas can be added.
 
 use smt_api::schema::{STEP_MS, STEPS_MAX};
 use std::collections::BTreeMap;
@@ -8,7 +9,8 @@ pub const STEP_US: u64 = STEP_MS as u64 * 1_000;
 
 /// When the steps of a series up to `now_us` begin, oldest first.
 pub fn step_starts(now_us: u64) -> impl Iterator<Item = u64> {
-    let steps = (0..STEPS_MAX).rev().filter_map(move |age| (now_us / STEP_US).checked_sub(age.into()));
+    let steps =
+        (0..STEPS_MAX).rev().filter_map(move |age| (now_us / STEP_US).checked_sub(age.into()));
     steps.map(|step| step.saturating_mul(STEP_US))
 }
 

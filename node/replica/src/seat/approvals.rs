@@ -1,7 +1,8 @@
-//! The operator's approvals: `STATE/approvals/seat-FINGERPRINT`, `rules-N` and `budgets-N`, each an [`Approval`] in canonical bytes.
+//! The operator's approvals: `STATE/approvals/seat-FINGERPRINT`, `rules-N` and `budgets-N`, each an
+//! [`Approval`] in canonical bytes.
 //!
-//! Commands write and delete these files, and the running node reads them. So an approval survives a restart, and approving requires write
-//! access to the state directory.
+//! Commands write and delete these files, and the running node reads them. So an approval survives
+//! a restart, and approving requires write access to the state directory.
 
 use super::request::Fingerprint;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -30,7 +31,8 @@ pub enum Name {
     Seat(Fingerprint),
     /// New rules.
     Rules(Rules),
-    /// New budgets. Those with the same number share a file, so a new approval replaces the old one.
+    /// New budgets. Those with the same number share a file, so a new approval replaces the old
+    /// one.
     Budgets(Budgets),
 }
 
@@ -104,14 +106,18 @@ impl Approvals {
         }
     }
 
-    /// All approvals, the oldest first. Files that cannot be read, or have another name than their content, are left out.
+    /// All approvals, the oldest first. Files that cannot be read, or have another name than their
+    /// content, are left out.
     #[must_use]
     pub fn read(&self) -> Vec<Approval> {
         let read = |entry: fs::DirEntry| {
-            let approval = Approval::from_bytes(&durable::read(&entry.path(), BYTES_MAX).ok()?, BYTES_MAX).ok()?;
+            let approval =
+                Approval::from_bytes(&durable::read(&entry.path(), BYTES_MAX).ok()?, BYTES_MAX)
+                    .ok()?;
             (entry.path() == self.file(Name::from(&approval.change))).then_some(approval)
         };
-        let mut all: Vec<Approval> = fs::read_dir(&self.dir).into_iter().flatten().flatten().filter_map(read).collect();
+        let mut all: Vec<Approval> =
+            fs::read_dir(&self.dir).into_iter().flatten().flatten().filter_map(read).collect();
         all.sort_by_key(|approval| (approval.lapses, approval.to_bytes()));
         all
     }

@@ -1,11 +1,13 @@
-//! Nodes whose keys wait for a seat. Each reports its progress to the members of its shard, signed with its new key.
+//! Nodes whose keys wait for a seat. Each reports its progress to the members of its shard, signed
+//! with its new key.
 //!
 //! ```text
 //! request = 2 · seat · ed25519 key · decided epoch · signature
 //! signed  = BLAKE3 in the domain `Candidate` of (genesis hash, seat, decided epoch)
 //! ```
 //!
-//! So a shard never gives a seat to keys that nobody runs. A recorded request is useless: its epoch falls behind.
+//! So a shard never gives a seat to keys that nobody runs. A recorded request is useless: its epoch
+//! falls behind.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_gossip::Bytes;
@@ -44,8 +46,18 @@ fn digest(genesis_hash: Digest, node: NodeId, decided: Epoch) -> Digest {
 impl Progress {
     /// Signs with the new key.
     #[must_use]
-    pub fn sign(genesis_hash: Digest, node: NodeId, decided: Epoch, signer: &dyn Signer) -> Progress {
-        Progress { node, key: signer.key(), decided, signature: signer.sign(&digest(genesis_hash, node, decided)) }
+    pub fn sign(
+        genesis_hash: Digest,
+        node: NodeId,
+        decided: Epoch,
+        signer: &dyn Signer,
+    ) -> Progress {
+        Progress {
+            node,
+            key: signer.key(),
+            decided,
+            signature: signer.sign(&digest(genesis_hash, node, decided)),
+        }
     }
 
     pub(super) fn is_signed(&self, genesis_hash: Digest) -> bool {
@@ -81,9 +93,12 @@ pub struct Candidate {
 pub(super) struct Candidates(Vec<Candidate>);
 
 impl Candidates {
-    /// Anybody can make keys and fill the table. So the keys that the operator has approved are never pushed out.
+    /// Anybody can make keys and fill the table. So the keys that the operator has approved are
+    /// never pushed out.
     pub(super) fn note(&mut self, new: Candidate, is_approved: impl Fn(&PublicKey) -> bool) {
-        let is_same = |old: &Candidate| (old.progress.node, old.progress.key) == (new.progress.node, new.progress.key);
+        let is_same = |old: &Candidate| {
+            (old.progress.node, old.progress.key) == (new.progress.node, new.progress.key)
+        };
         self.0.retain(|old| is_fresh(old, new.seen_us));
         // Somebody who repeats an old word must not make the candidate look slow.
         if self.0.iter().any(|old| is_same(old) && old.progress.decided > new.progress.decided) {
@@ -92,7 +107,8 @@ impl Candidates {
         self.0.retain(|old| !is_same(old));
         self.0.push(new);
         if self.0.len() > CANDIDATES_MAX {
-            self.0.remove(self.0.iter().position(|old| !is_approved(&old.progress.key)).unwrap_or(0));
+            self.0
+                .remove(self.0.iter().position(|old| !is_approved(&old.progress.key)).unwrap_or(0));
         }
     }
 
@@ -115,7 +131,8 @@ mod tests {
 
     fn candidate_at(seed: u64, decided: u64) -> Candidate {
         let node = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(2) };
-        let progress = Progress::sign(GENESIS, node, Epoch(decided), &ReplicaSecrets::development(seed, node));
+        let progress =
+            Progress::sign(GENESIS, node, Epoch(decided), &ReplicaSecrets::development(seed, node));
         Candidate { progress, behind: 0, seen_us: 0 }
     }
 
@@ -130,8 +147,9 @@ mod tests {
     #[test]
     fn an_approved_candidate_outlasts_strangers_and_old_words_but_not_silence() {
         let (approved, mut table) = (candidate_at(0, 9).progress, Candidates::default());
-        for candidate in
-            [candidate_at(0, 9), candidate_at(0, 3)].into_iter().chain((1..40).map(|seed| candidate_at(seed, 9)))
+        for candidate in [candidate_at(0, 9), candidate_at(0, 3)]
+            .into_iter()
+            .chain((1..40).map(|seed| candidate_at(seed, 9)))
         {
             table.note(candidate, |key| *key == approved.key);
         }

@@ -1,4 +1,5 @@
-//! A request for a seat: a public TOML file with the genesis hash, the seat, and the new public keys with their proof of possession.
+//! A request for a seat: a public TOML file with the genesis hash, the seat, and the new public
+//! keys with their proof of possession.
 
 use serde::Deserialize;
 use smt_base::durable;
@@ -15,7 +16,8 @@ const VERSION: u32 = 1;
 /// Longest file, bytes.
 const BYTES_MAX: usize = 4096;
 
-/// The first 80 bits of an ed25519 key, for people to compare. That key signs the other one in the proof of possession.
+/// The first 80 bits of an ed25519 key, for people to compare. That key signs the other one in the
+/// proof of possession.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fingerprint([u8; 10]);
 
@@ -105,10 +107,12 @@ impl Request {
         let Request { genesis_hash, node: NodeId { shard, replica }, keys } = self;
         let (genesis, keys) = (genesis_hash.to_hex(), hex::encode(keys.to_bytes()));
         let text = format!(
-            "# A request for a seat, for `smt-node seat approve`. It holds no secret.\n\
-             version = {VERSION}\ngenesis = \"{genesis}\"\nshard = \"{shard}\"\nreplica = {replica}\nkeys = \"{keys}\"\n"
+            "# A request for a seat, for `smt-node seat approve`. It holds no secret.\nversion = \
+             {VERSION}\ngenesis = \"{genesis}\"\nshard = \"{shard}\"\nreplica = {replica}\nkeys = \
+             \"{keys}\"\n"
         );
-        durable::create(file, text.as_bytes()).map_err(|source| RequestError::Io("writing", file.to_owned(), source))
+        durable::create(file, text.as_bytes())
+            .map_err(|source| RequestError::Io("writing", file.to_owned(), source))
     }
 
     /// Reads a file and checks its proof of possession.
@@ -116,22 +120,35 @@ impl Request {
     /// # Errors
     /// [`RequestError`].
     pub fn read(file: &Path) -> Result<Request, RequestError> {
-        let bytes =
-            durable::read(file, BYTES_MAX).map_err(|source| RequestError::Io("reading", file.to_owned(), source))?;
+        let bytes = durable::read(file, BYTES_MAX)
+            .map_err(|source| RequestError::Io("reading", file.to_owned(), source))?;
         smt_base::version::check_toml(file, &bytes, VERSION)?;
-        let request = Request::parse(&bytes).map_err(|detail| RequestError::Malformed(file.to_owned(), detail))?;
-        if request.keys.are_possessed() { Ok(request) } else { Err(RequestError::NotPossessed(file.to_owned())) }
+        let request = Request::parse(&bytes)
+            .map_err(|detail| RequestError::Malformed(file.to_owned(), detail))?;
+        if request.keys.are_possessed() {
+            Ok(request)
+        } else {
+            Err(RequestError::NotPossessed(file.to_owned()))
+        }
     }
 
     fn parse(bytes: &[u8]) -> Result<Request, String> {
         let text = smt_base::text::decode(bytes).map_err(|error| error.to_string())?;
-        // Only the message: the whole error quotes a line, and the file may be a key file by mistake.
+        // Only the message: the whole error quotes a line, and the file may be a key file by
+        // mistake.
         let fields: Fields = toml::from_str(text).map_err(|error| error.message().to_owned())?;
-        let genesis_hash = Digest::from_hex(&fields.genesis).ok_or("genesis is not 64 hex digits")?;
+        let genesis_hash =
+            Digest::from_hex(&fields.genesis).ok_or("genesis is not 64 hex digits")?;
         let shard = fields.shard.parse().map_err(|error| format!("shard: {error}"))?;
-        let keys = hex::decode(without_0x(&fields.keys)).map_err(|error| format!("keys: {error}"))?;
-        let keys = ReplicaKeys::from_bytes(&keys, BYTES_MAX).map_err(|error| format!("keys: {error}"))?;
-        Ok(Request { genesis_hash, node: NodeId { shard, replica: ReplicaIndex(fields.replica) }, keys })
+        let keys =
+            hex::decode(without_0x(&fields.keys)).map_err(|error| format!("keys: {error}"))?;
+        let keys =
+            ReplicaKeys::from_bytes(&keys, BYTES_MAX).map_err(|error| format!("keys: {error}"))?;
+        Ok(Request {
+            genesis_hash,
+            node: NodeId { shard, replica: ReplicaIndex(fields.replica) },
+            keys,
+        })
     }
 }
 
@@ -152,7 +169,9 @@ mod tests {
         assert_eq!(Request::read(&good).unwrap(), request);
         assert_eq!(request.fingerprint().to_string().parse(), Ok(request.fingerprint()));
         // The same fingerprint, with another second key.
-        Request { keys: ReplicaKeys { ed25519: request.keys.ed25519, ..other }, ..request }.create(&forged).unwrap();
+        Request { keys: ReplicaKeys { ed25519: request.keys.ed25519, ..other }, ..request }
+            .create(&forged)
+            .unwrap();
         assert!(matches!(Request::read(&forged), Err(RequestError::NotPossessed(_))));
     }
 }

@@ -1,6 +1,8 @@
-//! The task behind changes of seats: a member passes its operator's approvals to the core, and a candidate reports its progress.
+//! The task behind changes of seats: a member passes its operator's approvals to the core, and a
+//! candidate reports its progress.
 //!
-//! A member holds an approval back while the newcomer does not follow closely, because the change would hurt then.
+//! A member holds an approval back while the newcomer does not follow closely, because the change
+//! would hurt then.
 
 use super::approvals::{Approval, Approvals, Name};
 use super::candidates::{Candidate, Candidates, Progress};
@@ -63,22 +65,35 @@ impl SeatService {
 
     /// Takes a candidate's word. Cost: one signature check.
     pub fn note_progress(&self, progress: Progress) {
-        if progress.node.shard != self.handle.node().shard || !progress.is_signed(self.view.genesis_hash) {
+        if progress.node.shard != self.handle.node().shard
+            || !progress.is_signed(self.view.genesis_hash)
+        {
             return;
         }
         let behind = self.handle.status().epoch.saturating_sub(progress.decided.0);
         let Known { candidates, approvals } = &mut *self.known();
         let is_approved = |key: &PublicKey| {
-            approvals.iter().any(|(approval, _)| Name::from(&approval.change) == Name::Seat(key.into()))
+            approvals
+                .iter()
+                .any(|(approval, _)| Name::from(&approval.change) == Name::Seat(key.into()))
         };
-        candidates.note(Candidate { progress, behind, seen_us: self.view.clock.now() }, is_approved);
+        candidates
+            .note(Candidate { progress, behind, seen_us: self.view.clock.now() }, is_approved);
     }
 
     /// Runs until the task is aborted. `candidate`: keys of this node that do not have their seat.
-    pub async fn run(self: Arc<Self>, folder: Approvals, candidate: Option<(NodeId, ReplicaSecrets)>) {
+    pub async fn run(
+        self: Arc<Self>,
+        folder: Approvals,
+        candidate: Option<(NodeId, ReplicaSecrets)>,
+    ) {
         loop {
             let asked = self.handle.ask(|replica, _| {
-                (replica.succession().clone(), (replica.rules(), replica.budgets()), replica.decided())
+                (
+                    replica.succession().clone(),
+                    (replica.rules(), replica.budgets()),
+                    replica.decided(),
+                )
             });
             if let Ok((succession, present, decided)) = asked.await {
                 if !self.handle.node().is_follower() {
@@ -93,7 +108,13 @@ impl SeatService {
     }
 
     /// Deletes the approvals that are over, and gives the core those that need not wait.
-    async fn pass_on(&self, folder: &Approvals, succession: &Succession, present: (Rules, Budgets), decided: Epoch) {
+    async fn pass_on(
+        &self,
+        folder: &Approvals,
+        succession: &Succession,
+        present: (Rules, Budgets),
+        decided: Epoch,
+    ) {
         let mut standing: Vec<Standing> = Vec::new();
         for approval in folder.read() {
             let name = Name::from(&approval.change);
@@ -107,7 +128,10 @@ impl SeatService {
                 standing.push((approval, waits));
             }
         }
-        let named = standing.iter().filter(|(_, waits)| waits.is_none()).map(|(approval, _)| approval.change.clone());
+        let named = standing
+            .iter()
+            .filter(|(_, waits)| waits.is_none())
+            .map(|(approval, _)| approval.change.clone());
         // At every look: a core that has paused, or has fetched a state, has forgotten them.
         if self.handle.push(Job::Approve(named.collect())).await.is_ok() {
             self.known().approvals = standing;
@@ -117,8 +141,9 @@ impl SeatService {
     /// Why a change has to wait.
     fn obstacle(&self, change: &Reconfiguration) -> Option<String> {
         let Reconfiguration::Seat(change) = change else { return None };
-        let is_it =
-            |found: &Candidate| (found.progress.node.replica, found.progress.key) == (change.seat, change.new.ed25519);
+        let is_it = |found: &Candidate| {
+            (found.progress.node.replica, found.progress.key) == (change.seat, change.new.ed25519)
+        };
         let of_a_second = 1000u64.checked_div(self.view.genesis.epoch_ms.into()).unwrap_or(0);
         match self.candidates().into_iter().find(is_it) {
             None => Some("no node with the new key is heard".to_owned()),
@@ -129,19 +154,31 @@ impl SeatService {
         }
     }
 
-    /// Tells the members that these keys wait for seat `node`, unless they have had their turn. Notes either in the node's status.
-    async fn apply(&self, node: NodeId, secrets: &ReplicaSecrets, succession: &Succession, decided: Epoch) {
+    /// Tells the members that these keys wait for seat `node`, unless they have had their turn.
+    /// Notes either in the node's status.
+    async fn apply(
+        &self,
+        node: NodeId,
+        secrets: &ReplicaSecrets,
+        succession: &Succession,
+        decided: Epoch,
+    ) {
         let (key, print) = (secrets.key(), Fingerprint::from(&secrets.key()));
-        let has_served = succession.committees().any(|committee| committee.seats(node.replica, &key));
+        let has_served =
+            succession.committees().any(|committee| committee.seats(node.replica, &key));
         let note = if succession.newest().seats(node.replica, &key) {
             format!("key {print} takes seat {node}")
         } else if has_served {
-            format!("key {print} has lost seat {node} and never votes again; destroy it and its copies")
-        } else {
-            // Peers refuse a node that has a replica's identity and does not know of its seat, so it may never learn of that.
             format!(
-                "key {print} waits for seat {node}: the other operators approve it with `smt-node seat approve`. If the key has got \
-                 the seat already, start it with the state directory in which it waited"
+                "key {print} has lost seat {node} and never votes again; destroy it and its copies"
+            )
+        } else {
+            // Peers refuse a node that has a replica's identity and does not know of its seat, so
+            // it may never learn of that.
+            format!(
+                "key {print} waits for seat {node}: the other operators approve it with `smt-node \
+                 seat approve`. If the key has got the seat already, start it with the state \
+                 directory in which it waited"
             )
         };
         self.handle.with_status(|status| status.seat = Some(note));
@@ -151,8 +188,9 @@ impl SeatService {
         let progress = Progress::sign(self.view.genesis_hash, node, decided, secrets);
         let connected = self.view.peer_book.among(self.handle.swarm().connected());
         let members = connected.into_iter().filter(|(other, _)| other.shard == node.shard);
-        let told: Vec<_> =
-            members.map(|(_, peer)| self.handle.swarm().request(peer, progress.encode(), LOOK)).collect();
+        let told: Vec<_> = members
+            .map(|(_, peer)| self.handle.swarm().request(peer, progress.encode(), LOOK))
+            .collect();
         // A member with next keys is its own candidate.
         self.note_progress(progress);
         // A member that has missed it gets the next one.
@@ -172,15 +210,22 @@ fn over(
         Reconfiguration::Rules(new) if *new > Rules::NEWEST => {
             Some("this release does not know these rules".to_owned())
         }
-        Reconfiguration::Rules(new) => (*new <= rules).then(|| format!("the shard has rules {rules}")),
+        Reconfiguration::Rules(new) => {
+            (*new <= rules).then(|| format!("the shard has rules {rules}"))
+        }
         Reconfiguration::Budgets(new) => {
             // A node that is behind after a restart must keep the approval until it has caught up.
-            (new.number <= budgets.number).then(|| format!("the shard has {}", Name::Budgets(budgets)))
+            (new.number <= budgets.number)
+                .then(|| format!("the shard has {}", Name::Budgets(budgets)))
         }
-        Reconfiguration::Seat(change) if succession.newest().seats(change.seat, &change.new.ed25519) => {
+        Reconfiguration::Seat(change)
+            if succession.newest().seats(change.seat, &change.new.ed25519) =>
+        {
             Some("the key has its seat".to_owned())
         }
-        Reconfiguration::Seat(change) => succession.after(change, decided).err().map(|error| error.to_string()),
+        Reconfiguration::Seat(change) => {
+            succession.after(change, decided).err().map(|error| error.to_string())
+        }
     }
 }
 
@@ -198,9 +243,14 @@ mod tests {
         assert!(over(&approval, &succession, (Rules::OBJECTS, old), Epoch(10)).is_some());
         assert!(over(&approval, &succession, (Rules::DRILL, old), Epoch(9)).is_some());
 
-        let [new, rival] = [1, 2].map(|more| Budgets { number: 1, fuel_per_second: old.fuel_per_second + more, ..old });
+        let [new, rival] = [1, 2].map(|more| Budgets {
+            number: 1,
+            fuel_per_second: old.fuel_per_second + more,
+            ..old
+        });
         let approval = Approval { change: Reconfiguration::Budgets(new), ..approval };
-        let is_over = |budgets| over(&approval, &succession, (Rules::OBJECTS, budgets), Epoch(9)).is_some();
+        let is_over =
+            |budgets| over(&approval, &succession, (Rules::OBJECTS, budgets), Epoch(9)).is_some();
         assert_eq!([old, new, rival].map(is_over), [false, true, true]);
     }
 }

@@ -14,8 +14,9 @@
 //! | 5 | canonical [`HandOver`]: those of the shard from genesis to the head's committee stand first, oldest first |
 //! | 6 | canonical [`Stretch`]: parcels of the outbox before, each record with those that precede the last one's |
 //!
-//! Records have no checksums: each is verified against the head, and the head by its committee's signatures. While a
-//! state is being fetched, the file has no end record, and a partial last record is removed after a crash.
+//! Records have no checksums: each is verified against the head, and the head by its committee's
+//! signatures. While a state is being fetched, the file has no end record, and a partial last
+//! record is removed after a crash.
 
 use smt_ledger::snapshot::{Head, MAX_CHUNK_BYTES, MAX_HEAD_BYTES, Outbox, StateChunk};
 use smt_types::credit::Stretch;
@@ -138,12 +139,18 @@ impl Reader {
         let mut input = BufReader::new(File::open(file).map_err(failed)?);
         let mut magic = [0; 16];
         match input.read_exact(&mut magic) {
-            Ok(()) if magic == *MAGIC => Ok(Reader { file: file.to_owned(), input, at: 16, count: 0 }),
+            Ok(()) if magic == *MAGIC => {
+                Ok(Reader { file: file.to_owned(), input, at: 16, count: 0 })
+            }
             Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => Err(failed(error)),
-            _ => Err(match version(&magic).zip(version(MAGIC)).filter(|(found, known)| found != known) {
-                Some((found, known)) => smt_base::version::Unsupported::new(file, found, known).into(),
-                None => FileError::Magic(file.to_owned()),
-            }),
+            _ => Err(
+                match version(&magic).zip(version(MAGIC)).filter(|(found, known)| found != known) {
+                    Some((found, known)) => {
+                        smt_base::version::Unsupported::new(file, found, known).into()
+                    }
+                    None => FileError::Magic(file.to_owned()),
+                },
+            ),
         }
     }
 
@@ -155,7 +162,9 @@ impl Reader {
         let mut hand_overs = Vec::new();
         loop {
             match self.part()? {
-                Some(Part::HandOver(hand_over)) if hand_overs.len() < MAX_HAND_OVERS => hand_overs.push(*hand_over),
+                Some(Part::HandOver(hand_over)) if hand_overs.len() < MAX_HAND_OVERS => {
+                    hand_overs.push(*hand_over)
+                }
                 Some(Part::Head(head)) => return Ok(Some((hand_overs, *head))),
                 _ => return Ok(None),
             }
@@ -181,7 +190,9 @@ impl Reader {
             Ok(0) => return Ok(None),
             Ok(5) => {}
             Ok(_) => return Err(torn),
-            Err(source) => return Err(FileError::Io { operation: "reading", file: file(), source }),
+            Err(source) => {
+                return Err(FileError::Io { operation: "reading", file: file(), source });
+            }
         }
         let [tag, length @ ..] = head;
         let length = u32::from_le_bytes(length);
@@ -194,7 +205,9 @@ impl Reader {
         match read {
             Ok(read) if u32::try_from(read) == Ok(length) => {}
             Ok(_) => return Err(torn),
-            Err(source) => return Err(FileError::Io { operation: "reading", file: file(), source }),
+            Err(source) => {
+                return Err(FileError::Io { operation: "reading", file: file(), source });
+            }
         }
         let part = Part::decode(tag, &body).map_err(damaged)?;
         self.at = self.at.saturating_add(5).saturating_add(u64::from(length));
@@ -207,7 +220,8 @@ impl Reader {
     /// # Errors
     /// [`FileError::Io`].
     pub fn seek(&mut self, at: u64) -> Result<(), FileError> {
-        let failed = |source| FileError::Io { operation: "reading", file: self.file.clone(), source };
+        let failed =
+            |source| FileError::Io { operation: "reading", file: self.file.clone(), source };
         self.at = self.input.seek(SeekFrom::Start(at)).map_err(failed)?;
         Ok(())
     }
@@ -245,13 +259,15 @@ impl Writer {
     /// # Errors
     /// [`FileError::Io`].
     pub fn create(file: &Path) -> Result<Writer, FileError> {
-        let failed = |source| FileError::Io { operation: "creating", file: file.to_owned(), source };
+        let failed =
+            |source| FileError::Io { operation: "creating", file: file.to_owned(), source };
         let mut output = BufWriter::new(File::create(file).map_err(failed)?);
         output.write_all(MAGIC).map_err(failed)?;
         Ok(Writer { file: file.to_owned(), output, count: 0 })
     }
 
-    /// Creates a snapshot with its first records. `hand_overs`: those of the shard from genesis on; later ones than `head` are left out.
+    /// Creates a snapshot with its first records. `hand_overs`: those of the shard from genesis on;
+    /// later ones than `head` are left out.
     ///
     /// # Errors
     /// [`FileError::Io`].
@@ -261,7 +277,9 @@ impl Writer {
         head: &Head,
     ) -> Result<Writer, FileError> {
         let mut writer = Writer::create(file)?;
-        for hand_over in hand_overs.filter(|hand_over| hand_over.header.epoch <= head.opening.certified.header.epoch) {
+        for hand_over in hand_overs
+            .filter(|hand_over| hand_over.header.epoch <= head.opening.certified.header.epoch)
+        {
             writer.append(&Part::HandOver(Box::new(hand_over.clone())))?;
         }
         writer.append(&Part::Head(Box::new(head.clone())))?;
@@ -273,7 +291,8 @@ impl Writer {
     /// # Errors
     /// [`FileError::Io`].
     pub fn resume(file: &Path, at: u64, count: u32) -> Result<Writer, FileError> {
-        let failed = |source| FileError::Io { operation: "continuing", file: file.to_owned(), source };
+        let failed =
+            |source| FileError::Io { operation: "continuing", file: file.to_owned(), source };
         let mut output = OpenOptions::new().write(true).open(file).map_err(failed)?;
         output.set_len(at).map_err(failed)?;
         output.seek(SeekFrom::Start(at)).map_err(failed)?;
@@ -288,10 +307,15 @@ impl Writer {
         let (tag, body) = part.encode();
         let length = u32::try_from(body.len()).unwrap_or(u32::MAX);
         let output = &mut self.output;
-        let written = output.write_all(&[tag]).and_then(|()| output.write_all(&length.to_le_bytes()));
+        let written =
+            output.write_all(&[tag]).and_then(|()| output.write_all(&length.to_le_bytes()));
         let written = written.and_then(|()| output.write_all(&body)).and_then(|()| output.flush());
         self.count = self.count.saturating_add(1);
-        written.map_err(|source| FileError::Io { operation: "writing", file: self.file.clone(), source })
+        written.map_err(|source| FileError::Io {
+            operation: "writing",
+            file: self.file.clone(),
+            source,
+        })
     }
 
     /// Writes the end and syncs the file.
@@ -320,7 +344,9 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("snapshot");
         let mut writer = Writer::create(&file).unwrap();
-        let chunk = |leaves| Part::Chunk(StateChunk { tree: Tree::Accounts, leaves, rows: Default::default() });
+        let chunk = |leaves| {
+            Part::Chunk(StateChunk { tree: Tree::Accounts, leaves, rows: Default::default() })
+        };
         let chunks = [vec![1; 300], Vec::new(), vec![3; 7]].map(chunk);
         chunks.iter().for_each(|part| writer.append(part).unwrap());
         // Simulate a crash that leaves half a record.
@@ -330,13 +356,19 @@ mod tests {
         let bytes = std::fs::read(&file).unwrap();
         for end in [whole + 1, whole + 4, whole + 5, whole + 200] {
             std::fs::write(&file, &bytes[..usize::try_from(end).unwrap()]).unwrap();
-            assert!(matches!(parts(&file), Err(FileError::Torn { bytes, .. }) if bytes == whole), "at {end}");
+            assert!(
+                matches!(parts(&file), Err(FileError::Torn { bytes, .. }) if bytes == whole),
+                "at {end}"
+            );
         }
         let mut writer = Writer::resume(&file, whole, 3).unwrap();
         writer.append(&chunks[1]).unwrap();
         writer.finish().unwrap();
         let again = parts(&file).unwrap();
-        assert_eq!((&again[..3], &again[3..]), (&chunks[..], &[chunks[1].clone(), Part::End(4)][..]));
+        assert_eq!(
+            (&again[..3], &again[3..]),
+            (&chunks[..], &[chunks[1].clone(), Part::End(4)][..])
+        );
     }
 
     #[test]
@@ -347,7 +379,12 @@ mod tests {
             std::fs::write(&file, other).unwrap();
             assert!(matches!(parts(&file), Err(FileError::Magic(_))), "{other:?}");
         }
-        for record in [&[2, 255, 255, 255, 255][..], &[9, 0, 0, 0, 0], &[1, 1, 0, 0, 0, 0], &[4, 1, 0, 0, 0, 0]] {
+        for record in [
+            &[2, 255, 255, 255, 255][..],
+            &[9, 0, 0, 0, 0],
+            &[1, 1, 0, 0, 0, 0],
+            &[4, 1, 0, 0, 0, 0],
+        ] {
             std::fs::write(&file, [&MAGIC[..], record].concat()).unwrap();
             assert!(matches!(parts(&file), Err(FileError::Damaged { at: 16, .. })), "{record:?}");
         }

@@ -1,22 +1,27 @@
-//! Plans which requests a replica sends to which peers to fetch its shard's state. It uses no clock, network or disk.
+//! Plans which requests a replica sends to which peers to fetch its shard's state. It uses no
+//! clock, network or disk.
 //!
-//! 1. *Look*: ask all replicas of the shard how far they are. If the shard is near, catch up with decided cuts instead.
-//! 2. *Book*: ask all to hold a certain coming cut, so that several offer the same state. If it does not come, they
-//!    hold their newest. If several already hold the same cut, take that one.
-//! 3. *Fetch*: get the cut's head, then its chunks from all replicas that hold it, each a different part. A replica
-//!    that sends invalid data is never asked again. When nobody holds the cut any more, start again with another.
+//! 1. *Look*: ask all replicas of the shard how far they are. If the shard is near, catch up with
+//!    decided cuts instead.
+//! 2. *Book*: ask all to hold a certain coming cut, so that several offer the same state. If it
+//!    does not come, they hold their newest. If several already hold the same cut, take that one.
+//! 3. *Fetch*: get the cut's head, then its chunks from all replicas that hold it, each a different
+//!    part. A replica that sends invalid data is never asked again. When nobody holds the cut any
+//!    more, start again with another.
 //!
-//! Replicas may lie about their progress. A claim counts only if more replicas support it than may be faulty. A replica
-//! stops voting only when a certified header proves that there is a later state.
+//! Replicas may lie about their progress. A claim counts only if more replicas support it than may
+//! be faulty. A replica stops voting only when a certified header proves that there is a later
+//! state.
 //!
-//! A head that names an unknown committee may be honest, so its sender is asked for hand-overs. A state whose committee is known to have closed
-//! since is given up.
+//! A head that names an unknown committee may be honest, so its sender is asked for hand-overs. A
+//! state whose committee is known to have closed since is given up.
 //!
-//! Both tries are fetched in parallel *ranges* of their key space. Each range is read from left to right with one request
-//! at a time, and each answer tells where the next one starts.
+//! Both tries are fetched in parallel *ranges* of their key space. Each range is read from left to
+//! right with one request at a time, and each answer tells where the next one starts.
 //!
-//! A liar can also send valid chunks slowly. So the fastest replica gets the next request, and a cut that only liars may hold is given up
-//! if it comes too slowly while other replicas could serve another.
+//! A liar can also send valid chunks slowly. So the fastest replica gets the next request, and a
+//! cut that only liars may hold is given up if it comes too slowly while other replicas could serve
+//! another.
 
 use super::wire::{Answer, Ask, Standing};
 use smt_ledger::snapshot::{Coverage, SnapshotError, StateChunk, Tree};
@@ -30,7 +35,8 @@ use std::collections::BTreeMap;
 const NEAR_EPOCHS: u64 = 64;
 /// The same for a replica with only the genesis state, which lacks all batches of those cuts.
 const NEAR_GENESIS: u64 = 8;
-/// Maximum age of a held cut to fetch without trying to book a newer one. Each epoch of age is one more to catch up with.
+/// Maximum age of a held cut to fetch without trying to book a newer one. Each epoch of age is one
+/// more to catch up with.
 const FRESH_EPOCHS: u64 = 48;
 /// How far ahead to book a cut: the request must reach all replicas before.
 const BOOKED_AHEAD: u64 = 2;
@@ -64,7 +70,8 @@ pub type Lost = String;
 pub enum News {
     /// The replica can catch up cut by cut.
     Near,
-    /// The state must be fetched: a certified header proves a cut that the replica cannot reach by itself.
+    /// The state must be fetched: a certified header proves a cut that the replica cannot reach by
+    /// itself.
     Far,
     /// The head of another cut has arrived, and its chunks are being fetched.
     Began,
@@ -147,8 +154,8 @@ pub struct Plan<'a> {
 }
 
 impl<'a> Plan<'a> {
-    /// For a replica whose newest cut is `own`. `is_wanted`: fetch a later state even if it is near. `coverage`: a
-    /// partly fetched state of an earlier run.
+    /// For a replica whose newest cut is `own`. `is_wanted`: fetch a later state even if it is
+    /// near. `coverage`: a partly fetched state of an earlier run.
     #[must_use]
     pub fn new(
         own: Epoch,
@@ -158,7 +165,17 @@ impl<'a> Plan<'a> {
         coverage: Option<Coverage>,
     ) -> Plan<'a> {
         let (peers, ranges) = (BTreeMap::new(), BTreeMap::new());
-        Plan { own, is_wanted, succession, checker, peers, stage: Stage::Look(None), coverage, ranges, window: (0, 0) }
+        Plan {
+            own,
+            is_wanted,
+            succession,
+            checker,
+            peers,
+            stage: Stage::Look(None),
+            coverage,
+            ranges,
+            window: (0, 0),
+        }
     }
 
     /// Updates the connected replicas.
@@ -187,13 +204,17 @@ impl<'a> Plan<'a> {
 
     /// Whether the state of `epoch` is by a committee that has closed later.
     fn is_closed(&self, epoch: Epoch) -> bool {
-        self.succession.hand_over_after(epoch).is_some_and(|hand_over| hand_over.header.epoch > epoch)
+        self.succession
+            .hand_over_after(epoch)
+            .is_some_and(|hand_over| hand_over.header.epoch > epoch)
     }
 
     fn drop_closed(&mut self) {
         let is_void = |coverage: &Coverage| {
             let header = &coverage.head().opening.certified.header;
-            self.succession.hand_over_after(header.epoch).is_some_and(|hand_over| hand_over.header != *header)
+            self.succession
+                .hand_over_after(header.epoch)
+                .is_some_and(|hand_over| hand_over.header != *header)
         };
         if self.coverage.as_ref().is_some_and(is_void) {
             (self.coverage, self.stage) = (None, Stage::Look(None));
@@ -219,7 +240,8 @@ impl<'a> Plan<'a> {
         self.usable().filter(|(_, peer)| peer.holds(epoch)).map(|(node, _)| *node).collect()
     }
 
-    /// Replicas that are connected and have sent nothing invalid, the fastest first. Those that have not been tried count as fast.
+    /// Replicas that are connected and have sent nothing invalid, the fastest first. Those that
+    /// have not been tried count as fast.
     fn ranked(&self) -> Vec<NodeId> {
         let mut peers: Vec<_> = self.usable().collect();
         peers.sort_by_key(|(_, peer)| Reverse(peer.speed.unwrap_or(u64::MAX)));
@@ -248,14 +270,21 @@ impl<'a> Plan<'a> {
                 self.ask_all(now, &Ask::Hold(epoch))
             }
             Stage::Head(epoch) => {
-                let free =
-                    self.peers.iter_mut().find(|(_, peer)| peer.may(now) && peer.holds(epoch) && peer.requests == 0);
+                let free = self
+                    .peers
+                    .iter_mut()
+                    .find(|(_, peer)| peer.may(now) && peer.holds(epoch) && peer.requests == 0);
                 if let Some((node, peer)) = free {
                     peer.requests = 1;
                     return vec![(*node, Ask::Head(epoch))];
                 }
-                // Replicas that did not provide what they announced are left alone; look for others.
-                if !self.peers.values().any(|peer| peer.requests > 0 || (peer.may(now) && peer.holds(epoch))) {
+                // Replicas that did not provide what they announced are left alone; look for
+                // others.
+                if !self
+                    .peers
+                    .values()
+                    .any(|peer| peer.requests > 0 || (peer.may(now) && peer.holds(epoch)))
+                {
                     self.stage = Stage::Look(None);
                 }
                 Vec::new()
@@ -272,7 +301,9 @@ impl<'a> Plan<'a> {
 
     fn ask_all(&mut self, now: Time, ask: &Ask) -> Vec<(NodeId, Ask)> {
         let mut requests = Vec::new();
-        for (node, peer) in self.peers.iter_mut().filter(|(_, peer)| peer.may(now) && peer.requests == 0) {
+        for (node, peer) in
+            self.peers.iter_mut().filter(|(_, peer)| peer.may(now) && peer.requests == 0)
+        {
             if peer.looked.is_none_or(|at| now >= at.saturating_add(LOOK_AGAIN)) {
                 (peer.requests, peer.looked) = (1, Some(now));
                 requests.push((*node, ask.clone()));
@@ -285,7 +316,8 @@ impl<'a> Plan<'a> {
         (self.stage, self.window) = (Stage::Fetch, (now, 0));
     }
 
-    /// Judges a window that has ended. Leaves the sources alone for a while if they are too slow, and few enough to be liars.
+    /// Judges a window that has ended. Leaves the sources alone for a while if they are too slow,
+    /// and few enough to be liars.
     fn gives_up(&mut self, now: Time) -> bool {
         let (since, bytes) = self.window;
         if now < since.saturating_add(WINDOW) {
@@ -293,7 +325,8 @@ impl<'a> Plan<'a> {
         }
         self.window = (now, 0);
         let sources = self.sources();
-        let are_few = sources.len() <= self.succession.newest().liars().max(1) && sources.len() < self.usable().count();
+        let are_few = sources.len() <= self.succession.newest().liars().max(1)
+            && sources.len() < self.usable().count();
         let gives_up = are_few && bytes < WINDOW_BYTES_MIN;
         for (node, peer) in &mut self.peers {
             peer.speed = None;
@@ -311,7 +344,8 @@ impl<'a> Plan<'a> {
         let Some(coverage) = &self.coverage else { return Vec::new() };
         let (epoch, ranked) = (epoch_of(coverage), self.ranked());
         let mut requests = Vec::new();
-        let ranges = (0..3u8.pow(u32::from(RANGE_TRITS))).flat_map(|range| Tree::ALL.map(|tree| (tree, range)));
+        let ranges = (0..3u8.pow(u32::from(RANGE_TRITS)))
+            .flat_map(|range| Tree::ALL.map(|tree| (tree, range)));
         let mut ranges = ranges
             .filter(|range| !self.ranges.contains_key(range))
             .filter_map(|(tree, range)| Some((tree, range, missing_in(coverage, tree, range)?)));
@@ -332,7 +366,9 @@ impl<'a> Plan<'a> {
         self.ranges.extend(given);
         // Other replicas may hold it by now.
         let mut others = Vec::new();
-        for (node, peer) in self.peers.iter_mut().filter(|(_, peer)| peer.may(now) && !peer.holds(epoch)) {
+        for (node, peer) in
+            self.peers.iter_mut().filter(|(_, peer)| peer.may(now) && !peer.holds(epoch))
+        {
             if peer.requests == 0 && peer.looked.is_none_or(|at| now >= at.saturating_add(GRACE)) {
                 (peer.requests, peer.looked) = (1, Some(now));
                 others.push((*node, Ask::Standing));
@@ -347,11 +383,18 @@ impl<'a> Plan<'a> {
     }
 
     /// Handles the outcome of a request.
-    pub fn answered(&mut self, now: Time, from: NodeId, ask: &Ask, outcome: Result<Answer, Lost>) -> Vec<News> {
+    pub fn answered(
+        &mut self,
+        now: Time,
+        from: NodeId,
+        ask: &Ask,
+        outcome: Result<Answer, Lost>,
+    ) -> Vec<News> {
         let Some(peer) = self.peers.get_mut(&from) else { return Vec::new() };
         peer.requests = peer.requests.saturating_sub(1);
         let is_answered = |(of, _): &(Tree, u8), (asked, _): &mut (KeyPath, Time)| matches!(ask, Ask::Chunk(_, tree, path) if of == tree && asked.to_bytes() == *path);
-        let asked_at = self.ranges.extract_if(.., is_answered).last().map_or(now, |(_, (_, since))| since);
+        let asked_at =
+            self.ranges.extract_if(.., is_answered).last().map_or(now, |(_, (_, since))| since);
         if peer.is_false {
             // The replica was excluded after this request.
             return Vec::new();
@@ -379,7 +422,8 @@ impl<'a> Plan<'a> {
                         news.extend(self.completion());
                         news
                     }
-                    Ok(()) => self.drop_peer(from, "a snapshot of another epoch than requested".to_owned()),
+                    Ok(()) => self
+                        .drop_peer(from, "a snapshot of another epoch than requested".to_owned()),
                     Err(error @ (SnapshotError::Unknown(_) | SnapshotError::Closed(_))) => {
                         peer.fail(now);
                         peer.knows_more = matches!(error, SnapshotError::Unknown(_));
@@ -392,13 +436,17 @@ impl<'a> Plan<'a> {
             (Ask::Chunk(epoch, tree, path), Answer::Chunk(chunk)) => {
                 let asked = KeyPath::from_bytes(path).map(|path| (*tree, path));
                 // For a cut that is no longer fetched.
-                let Some(coverage) = self.coverage.as_mut().filter(|coverage| epoch_of(coverage) == *epoch) else {
+                let Some(coverage) =
+                    self.coverage.as_mut().filter(|coverage| epoch_of(coverage) == *epoch)
+                else {
                     return Vec::new();
                 };
                 match coverage.take(&chunk, asked).map(|fresh| fresh.bytes()) {
                     Ok(fresh) => {
                         let bytes = u64::try_from(chunk.bytes()).unwrap_or(u64::MAX);
-                        peer.speed = bytes.saturating_mul(1_000).checked_div(now.saturating_sub(asked_at).max(1));
+                        peer.speed = bytes
+                            .saturating_mul(1_000)
+                            .checked_div(now.saturating_sub(asked_at).max(1));
                         peer.failures = 0;
                         self.window.1 = self.window.1.saturating_add(fresh);
                         let mut news = vec![News::Chunk(chunk)];
@@ -422,8 +470,8 @@ impl<'a> Plan<'a> {
                 Vec::new()
             }
             (Ask::Head(_), Answer::Gone) => {
-                // The header may still lack its quorum, or the replica has released the cut or never had it. Ask others
-                // meanwhile.
+                // The header may still lack its quorum, or the replica has released the cut or
+                // never had it. Ask others meanwhile.
                 peer.fail(now);
                 Vec::new()
             }
@@ -455,12 +503,16 @@ impl<'a> Plan<'a> {
         let known: Vec<Standing> = self.usable().filter_map(|(_, peer)| peer.stands(now)).collect();
         let (count, all) = (known.len(), self.usable().count());
         // Supported by more replicas than may be faulty.
-        let believed = |epochs: &[Epoch]| epochs.get(self.succession.newest().liars()).or(epochs.last()).copied();
+        let believed = |epochs: &[Epoch]| {
+            epochs.get(self.succession.newest().liars()).or(epochs.last()).copied()
+        };
         let mut decided: Vec<Epoch> = known.iter().map(|standing| standing.decided).collect();
         decided.sort_unstable_by(|a, b| b.cmp(a));
         let mut oldest: Vec<Epoch> = known.iter().map(|standing| standing.oldest).collect();
         oldest.sort_unstable();
-        let (Some(newest), Some(oldest)) = (believed(&decided), believed(&oldest)) else { return Vec::new() };
+        let (Some(newest), Some(oldest)) = (believed(&decided), believed(&oldest)) else {
+            return Vec::new();
+        };
         match self.stage {
             Stage::Look(since) => {
                 let since = since.unwrap_or(now);
@@ -470,26 +522,31 @@ impl<'a> Plan<'a> {
                 }
                 let near = if self.own == Epoch(0) { NEAR_GENESIS } else { NEAR_EPOCHS };
                 let ahead = newest.0.saturating_sub(self.own.0);
-                let is_near = ahead == 0 || (ahead <= near && oldest.0 <= self.own.0.saturating_add(1));
+                let is_near =
+                    ahead == 0 || (ahead <= near && oldest.0 <= self.own.0.saturating_add(1));
                 if is_near && !self.is_wanted {
                     self.stage = Stage::Done;
                     return vec![News::Near];
                 }
-                // An earlier run has fetched all of a state. It needs no holder, only the cuts after it.
-                if let Some(whole) = self.coverage.take_if(|coverage| coverage.first_missing().is_none())
+                // An earlier run has fetched all of a state. It needs no holder, only the cuts
+                // after it.
+                if let Some(whole) =
+                    self.coverage.take_if(|coverage| coverage.first_missing().is_none())
                     && oldest.0 <= epoch_of(&whole).0.saturating_add(1)
                 {
                     (self.coverage, self.stage) = (Some(whole), Stage::Done);
                     return vec![News::Far, News::Complete];
                 }
                 if !self.take_held(now, &known, newest, false) {
-                    self.stage = Stage::Book(Epoch(newest.0.saturating_add(BOOKED_AHEAD)), now, None);
+                    self.stage =
+                        Stage::Book(Epoch(newest.0.saturating_add(BOOKED_AHEAD)), now, None);
                 }
             }
             Stage::Book(epoch, since, offered) => {
                 // If no cuts come any more, replicas hold their newest one.
-                let is_held =
-                    |standing: &&Standing| standing.held.is_some_and(|held| held >= epoch.min(standing.decided));
+                let is_held = |standing: &&Standing| {
+                    standing.held.is_some_and(|held| held >= epoch.min(standing.decided))
+                };
                 let holding = known.iter().filter(is_held).count();
                 let offered = offered.or_else(|| (holding > 0).then_some(now));
                 self.stage = Stage::Book(epoch, since, offered);
@@ -506,11 +563,16 @@ impl<'a> Plan<'a> {
         if matches!(self.stage, Stage::Fetch) { vec![News::Far] } else { Vec::new() }
     }
 
-    /// Selects the cut that most replicas hold, if it is recent enough. A partly fetched one comes first. A cut that only liars may hold
-    /// is the last resort, when it `is_late`: they could withhold the rest of it. So is an old one that other readers keep in use.
+    /// Selects the cut that most replicas hold, if it is recent enough. A partly fetched one comes
+    /// first. A cut that only liars may hold is the last resort, when it `is_late`: they could
+    /// withhold the rest of it. So is an old one that other readers keep in use.
     fn take_held(&mut self, now: Time, known: &[Standing], newest: Epoch, is_late: bool) -> bool {
         let mut offered: BTreeMap<Epoch, usize> = BTreeMap::new();
-        for epoch in known.iter().filter_map(|standing| standing.held).filter(|epoch| !self.is_closed(*epoch)) {
+        for epoch in known
+            .iter()
+            .filter_map(|standing| standing.held)
+            .filter(|epoch| !self.is_closed(*epoch))
+        {
             let count = offered.entry(epoch).or_default();
             *count = count.saturating_add(1);
         }
@@ -524,8 +586,13 @@ impl<'a> Plan<'a> {
             self.begin_fetch(now);
             return true;
         }
-        let fresh = |epoch: &Epoch| *epoch > self.own && (is_late || newest.0.saturating_sub(epoch.0) <= FRESH_EPOCHS);
-        let best = offered.iter().filter(|(epoch, _)| fresh(epoch)).max_by_key(|(epoch, count)| (**count, **epoch));
+        let fresh = |epoch: &Epoch| {
+            *epoch > self.own && (is_late || newest.0.saturating_sub(epoch.0) <= FRESH_EPOCHS)
+        };
+        let best = offered
+            .iter()
+            .filter(|(epoch, _)| fresh(epoch))
+            .max_by_key(|(epoch, count)| (**count, **epoch));
         let Some((epoch, _)) = best else { return false };
         self.stage = Stage::Head(*epoch);
         true

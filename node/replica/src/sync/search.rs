@@ -1,8 +1,8 @@
-//! Fetches a state into a snapshot file, as [`super::plan`] decides. Each chunk is verified and written at once, so this takes a few
-//! megabytes of memory for a state of any size.
+//! Fetches a state into a snapshot file, as [`super::plan`] decides. Each chunk is verified and
+//! written at once, so this takes a few megabytes of memory for a state of any size.
 //!
-//! After a crash, the next search continues from the file if it is complete or a replica still holds that cut. The file is verified like
-//! data from peers.
+//! After a crash, the next search continues from the file if it is complete or a replica still
+//! holds that cut. The file is verified like data from peers.
 
 use super::file::{FileError, Part, Reader, Writer};
 use super::plan::{News, Plan};
@@ -44,7 +44,8 @@ pub enum SearchError {
     /// The state needs a newer program. No peer is at fault.
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
-    /// The state is incomplete without the credits that are on their way, and a later search may get them.
+    /// The state is incomplete without the credits that are on their way, and a later search may
+    /// get them.
     #[error("no replica has answered when asked for the credits to shard {0}")]
     Credits(ShardAddress),
 }
@@ -76,7 +77,12 @@ pub struct Progress {
 impl Progress {
     fn of(coverage: &Coverage) -> Progress {
         let [accounts, rows] = Tree::ALL.map(|tree| coverage.count(tree));
-        Progress { epoch: coverage.head().opening.certified.header.epoch, accounts, rows, percent: coverage.percent() }
+        Progress {
+            epoch: coverage.head().opening.certified.header.epoch,
+            accounts,
+            rows,
+            percent: coverage.percent(),
+        }
     }
 }
 
@@ -94,7 +100,8 @@ pub struct Search {
     pub swarm: SwarmHandle,
     /// The known replicas.
     pub peer_book: Arc<PeerBook>,
-    /// The committees that the node knows. The search adds nothing: what it learns goes into the file.
+    /// The committees that the node knows. The search adds nothing: what it learns goes into the
+    /// file.
     pub roster: Roster,
 }
 
@@ -102,8 +109,8 @@ pub struct Search {
 type Asked = (NodeId, Ask, Result<Answer, String>);
 
 impl Search {
-    /// Fetches the state of a cut later than `own` into `file`, which is a complete snapshot then. Returns `None` if the replica can
-    /// catch up by itself, unless `is_wanted`.
+    /// Fetches the state of a cut later than `own` into `file`, which is a complete snapshot then.
+    /// Returns `None` if the replica can catch up by itself, unless `is_wanted`.
     ///
     /// # Errors
     /// [`SearchError`].
@@ -166,10 +173,13 @@ impl Search {
                     }
                     News::Unusable(error) => return Err(error.into()),
                     News::Complete => {
-                        let Some((coverage, writer)) = plan.coverage().zip(output) else { return Ok(None) };
+                        let Some((coverage, writer)) = plan.coverage().zip(output) else {
+                            return Ok(None);
+                        };
                         let progress = Progress::of(coverage);
                         info!(%node, has = %progress, ms = now(), "received all accounts and objects");
-                        self.finish(coverage.head(), plan.succession(), &checker, writer, report).await?;
+                        self.finish(coverage.head(), plan.succession(), &checker, writer, report)
+                            .await?;
                         return Ok(Some(progress));
                     }
                 }
@@ -207,7 +217,8 @@ impl Search {
             while let missing = backlog.missing()
                 && !missing.is_empty()
             {
-                let (shard, credits) = (backlog.destination(), missing.end.saturating_sub(missing.start));
+                let (shard, credits) =
+                    (backlog.destination(), missing.end.saturating_sub(missing.start));
                 if reported.elapsed() >= TELL {
                     reported = Instant::now();
                     report(Step::Credits(shard, credits));
@@ -223,8 +234,9 @@ impl Search {
         Ok(block_in_place(|| writer.finish())?)
     }
 
-    /// Asks all replicas about the outboxes that a state has. Nothing proves how much of one is consumed, so this takes the lower median of
-    /// their answers. A liar can then neither hide credits nor make this node fetch the whole past.
+    /// Asks all replicas about the outboxes that a state has. Nothing proves how much of one is
+    /// consumed, so this takes the lower median of their answers. A liar can then neither hide
+    /// credits nor make this node fetch the whole past.
     async fn outboxes(
         &self,
         head: &Head,
@@ -235,29 +247,41 @@ impl Search {
         if used.is_empty() {
             return Ok(Vec::new());
         }
-        let answers = join_all(self.peers().into_iter().map(|peer| self.ask(peer, Ask::Outboxes))).await;
-        let list = |(_, _, answer)| if let Ok(Answer::Outboxes(list)) = answer { Some(list) } else { None };
+        let answers =
+            join_all(self.peers().into_iter().map(|peer| self.ask(peer, Ask::Outboxes))).await;
+        let list = |(_, _, answer)| {
+            if let Ok(Answer::Outboxes(list)) = answer { Some(list) } else { None }
+        };
         let lists: Vec<_> = answers.into_iter().filter_map(list).collect();
         let agreed = |destination: ShardAddress| {
-            let said = lists.iter().filter_map(|list| list.iter().find(|outbox| outbox.destination == destination));
+            let said = lists
+                .iter()
+                .filter_map(|list| list.iter().find(|outbox| outbox.destination == destination));
             let mut said: Vec<&Outbox> = said.collect();
             said.sort_by_key(|outbox| outbox.consumed);
-            let median = said.get(said.len().saturating_sub(1) / 2).ok_or(SearchError::Credits(destination))?;
-            let valid = said.iter().filter(|outbox| outbox.verify(head, succession, checker).is_ok());
-            let newest = valid.filter_map(|outbox| outbox.shown_by.as_ref()).max_by_key(|shown| shown.header.epoch);
+            let median = said
+                .get(said.len().saturating_sub(1) / 2)
+                .ok_or(SearchError::Credits(destination))?;
+            let valid =
+                said.iter().filter(|outbox| outbox.verify(head, succession, checker).is_ok());
+            let newest = valid
+                .filter_map(|outbox| outbox.shown_by.as_ref())
+                .max_by_key(|shown| shown.header.epoch);
             Ok(Outbox { destination, consumed: median.consumed, shown_by: newest.cloned() })
         };
         block_in_place(|| used.iter().map(|link| agreed(link.peer)).collect())
     }
 
-    /// The next verified stretch of a backlog. `None` if all replicas answer, and none has it. `spent` is how long each replica has taken so
-    /// far: the one with the least is asked first, so that a slow one gets few requests.
+    /// The next verified stretch of a backlog. `None` if all replicas answer, and none has it.
+    /// `spent` is how long each replica has taken so far: the one with the least is asked first, so
+    /// that a slow one gets few requests.
     async fn next_stretch(
         &self,
         backlog: &mut Backlog,
         spent: &mut BTreeMap<NodeId, Duration>,
     ) -> Result<Option<Stretch>, SearchError> {
-        let ask = Ask::Parcels(backlog.destination(), backlog.missing().start, backlog.missing().end);
+        let ask =
+            Ask::Parcels(backlog.destination(), backlog.missing().start, backlog.missing().end);
         let mut denials = 0usize;
         for _ in 0..CREDITS_ROUNDS {
             let mut peers = self.peers();
@@ -269,7 +293,9 @@ impl Search {
                 let total = spent.entry(*peer).or_default();
                 *total = total.saturating_add(started.elapsed());
                 match answer {
-                    Ok(Answer::Parcels(stretch)) if backlog.take(&stretch).is_ok() => return Ok(Some(stretch)),
+                    Ok(Answer::Parcels(stretch)) if backlog.take(&stretch).is_ok() => {
+                        return Ok(Some(stretch));
+                    }
                     Ok(_) => denials = denials.saturating_add(1),
                     Err(_) => {}
                 }
@@ -290,7 +316,10 @@ impl Search {
         async move {
             let answer = async {
                 let peer = peer_book.peer(to).ok_or_else(|| "not known".to_owned())?;
-                let answer = swarm.request(peer, ask.encode(), PATIENCE).await.map_err(|error| error.to_string())?;
+                let answer = swarm
+                    .request(peer, ask.encode(), PATIENCE)
+                    .await
+                    .map_err(|error| error.to_string())?;
                 Answer::decode(&answer).map_err(|error| error.to_string())
             };
             let answer = answer.await;
@@ -306,9 +335,14 @@ impl Search {
     }
 }
 
-/// The state that an earlier run has fetched, as far as it has, if it is ahead of ours; and the file, positioned after its last
-/// valid chunk. The file's hand-overs are added to `succession`.
-fn kept(file: &Path, own: Epoch, succession: &mut Succession, checker: &CachedChecker) -> Option<(Coverage, Writer)> {
+/// The state that an earlier run has fetched, as far as it has, if it is ahead of ours; and the
+/// file, positioned after its last valid chunk. The file's hand-overs are added to `succession`.
+fn kept(
+    file: &Path,
+    own: Epoch,
+    succession: &mut Succession,
+    checker: &CachedChecker,
+) -> Option<(Coverage, Writer)> {
     let mut reader = Reader::open(file).ok()?;
     let (hand_overs, head) = reader.beginning().ok()??;
     for hand_over in hand_overs.iter().skip(succession.hand_overs().count()) {

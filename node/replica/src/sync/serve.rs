@@ -1,8 +1,10 @@
 //! Serves the state of one cut to other nodes while this replica executes later cuts.
 //!
-//! The running ledger keeps accounts and objects as they were at the held cut. A reader books a future epoch, so that several replicas hold the
-//! same cut. If that epoch does not come, because the next cut needs the reader's own vote, they hold their newest cut. Later readers use
-//! the held cut. It is released when its [`Lease`] ends, when it takes too much memory, or when its committee has closed.
+//! The running ledger keeps accounts and objects as they were at the held cut. A reader books a
+//! future epoch, so that several replicas hold the same cut. If that epoch does not come, because
+//! the next cut needs the reader's own vote, they hold their newest cut. Later readers use the held
+//! cut. It is released when its [`Lease`] ends, when it takes too much memory, or when its
+//! committee has closed.
 
 use super::lease::Lease;
 use super::wire::{Answer, Ask, Standing};
@@ -48,7 +50,13 @@ enum Hold {
 
 impl StateServer {
     /// Answers a request.
-    pub(crate) fn answer(&mut self, replica: &mut Replica<ShardLedger>, disk: &Disk, now: u64, ask: &Ask) -> Answer {
+    pub(crate) fn answer(
+        &mut self,
+        replica: &mut Replica<ShardLedger>,
+        disk: &Disk,
+        now: u64,
+        ask: &Ask,
+    ) -> Answer {
         self.look(replica, now);
         let shard = replica.me().shard;
         match ask {
@@ -66,11 +74,15 @@ impl StateServer {
                 let Some(held) = self.held(replica, now, *epoch) else { return Answer::Gone };
                 // The header may lack its quorum for a moment.
                 let parts = stored::header(disk, shard, *epoch).zip(stored::decision(disk, *epoch));
-                parts.map_or(Answer::Gone, |(header, decision)| Answer::Head(Box::new(held.head(header, decision))))
+                parts.map_or(Answer::Gone, |(header, decision)| {
+                    Answer::Head(Box::new(held.head(header, decision)))
+                })
             }
             Ask::Chunk(epoch, tree, path) => {
                 let Some(path) = KeyPath::from_bytes(path) else { return Answer::Gone };
-                let chunk = self.held(replica, now, *epoch).and_then(|_| replica.ledger().held_chunk(*tree, &path));
+                let chunk = self
+                    .held(replica, now, *epoch)
+                    .and_then(|_| replica.ledger().held_chunk(*tree, &path));
                 chunk.map_or(Answer::Gone, Answer::Chunk)
             }
             Ask::Outboxes => {
@@ -108,7 +120,8 @@ impl StateServer {
         self.released.iter().map(|(epoch, _)| *epoch).chain(held).min()
     }
 
-    /// Called after each step: holds a booked cut when it comes, and releases one that is no longer worth its memory.
+    /// Called after each step: holds a booked cut when it comes, and releases one that is no longer
+    /// worth its memory.
     pub(crate) fn look(&mut self, replica: &mut Replica<ShardLedger>, now: u64) {
         self.offer(replica, now);
         // No cut can be held while the next one is being executed.
@@ -124,11 +137,15 @@ impl StateServer {
         if let Hold::Offered(epoch, lease) = &self.hold {
             // Of a committee that has closed, readers take only the last state.
             let is_closed = replica.committee().since().0 > epoch.0.saturating_add(1);
-            if lease.has_ended(now) || is_closed || self.held_bytes > replica.ledger().held_bytes_max() {
+            if lease.has_ended(now)
+                || is_closed
+                || self.held_bytes > replica.ledger().held_bytes_max()
+            {
                 self.release(replica);
             }
         }
-        let is_last = now >= self.newest.1.saturating_add(PATIENCE_US.max(replica.epoch_us().saturating_mul(2)));
+        let is_last = now
+            >= self.newest.1.saturating_add(PATIENCE_US.max(replica.epoch_us().saturating_mul(2)));
         match self.booked {
             Some(booked) if booked == decided || (booked > decided && is_last) => {
                 self.booked = None;
@@ -165,7 +182,10 @@ impl StateServer {
         {
             match thread.join() {
                 Ok(bytes) => {
-                    self.hold = Hold::Offered(epoch, Lease::new(now, bytes.saturating_add(backlog_bytes(replica))))
+                    self.hold = Hold::Offered(
+                        epoch,
+                        Lease::new(now, bytes.saturating_add(backlog_bytes(replica))),
+                    )
                 }
                 Err(_) => self.release(replica),
             }
@@ -184,7 +204,12 @@ impl StateServer {
     }
 
     /// The held cut, for a request that names `epoch`.
-    fn held<'a>(&mut self, replica: &'a Replica<ShardLedger>, now: u64, epoch: Epoch) -> Option<&'a Held> {
+    fn held<'a>(
+        &mut self,
+        replica: &'a Replica<ShardLedger>,
+        now: u64,
+        epoch: Epoch,
+    ) -> Option<&'a Held> {
         match &mut self.hold {
             Hold::Offered(offered, lease) if *offered == epoch => lease.asked(now),
             _ => return None,
@@ -195,8 +220,10 @@ impl StateServer {
     fn standing(&self, replica: &Replica<ShardLedger>, disk: &Disk) -> Standing {
         // Older ones may be partly deleted.
         let from = stored::epoch_key(stored::pruned(disk));
-        let oldest =
-            disk.range(Column::Cut, &[], &from, 1).first().and_then(|(key, _)| key.first_chunk::<8>().copied());
+        let oldest = disk
+            .range(Column::Cut, &[], &from, 1)
+            .first()
+            .and_then(|(key, _)| key.first_chunk::<8>().copied());
         Standing {
             decided: replica.decided(),
             oldest: Epoch(oldest.map_or(u64::MAX, u64::from_be_bytes)),
@@ -205,8 +232,10 @@ impl StateServer {
     }
 }
 
-/// About how many bytes the credits have that other shards have not consumed. A reader fetches them with the state.
+/// About how many bytes the credits have that other shards have not consumed. A reader fetches them
+/// with the state.
 fn backlog_bytes(replica: &Replica<ShardLedger>) -> usize {
     let waiting = replica.unacknowledged().map(|(_, credits)| credits);
-    usize::try_from(waiting.fold(0, u64::saturating_add).saturating_mul(CREDIT_BYTES)).unwrap_or(usize::MAX)
+    usize::try_from(waiting.fold(0, u64::saturating_add).saturating_mul(CREDIT_BYTES))
+        .unwrap_or(usize::MAX)
 }

@@ -10,7 +10,8 @@ use smt_types::seat::SeatError;
 use smt_types::{Checker, Epoch, HandOver, ReplicaIndex, ShardAddress, Succession};
 use std::path::{Path, PathBuf};
 
-/// A shard's verified state. Its unconsumed credits stay in the file, because they may not fit into memory.
+/// A shard's verified state. Its unconsumed credits stay in the file, because they may not fit into
+/// memory.
 pub struct ShardState {
     /// Everything except accounts, objects and credits.
     pub head: Head,
@@ -61,12 +62,17 @@ pub enum ImportError {
 }
 
 impl ShardState {
-    /// Stores the rows that can be too many for one write set: [`ShardLedger::bulk`], and the parcels in the file. A store may get them at any
-    /// time, because nothing reads a credit before a header counts it. Returns `false` if `goes_on` has stopped it.
+    /// Stores the rows that can be too many for one write set: [`ShardLedger::bulk`], and the
+    /// parcels in the file. A store may get them at any time, because nothing reads a credit before
+    /// a header counts it. Returns `false` if `goes_on` has stopped it.
     ///
     /// # Errors
     /// [`ImportError::File`] and [`ImportError::Store`].
-    pub fn store_bulk(&self, store: &Store, goes_on: &dyn Fn() -> bool) -> Result<bool, ImportError> {
+    pub fn store_bulk(
+        &self,
+        store: &Store,
+        goes_on: &dyn Fn() -> bool,
+    ) -> Result<bool, ImportError> {
         let mut reader = Reader::open(&self.file)?;
         for (outbox, at) in &self.outboxes {
             reader.seek(*at)?;
@@ -80,7 +86,8 @@ impl ShardState {
         Ok(store.commit_in_parts(&mut self.ledger.bulk(), goes_on)?)
     }
 
-    /// The rows that go into one set with [`ShardLedger::replacing`], in the store of replica `me`, whose newest cut was that of `before`.
+    /// The rows that go into one set with [`ShardLedger::replacing`], in the store of replica `me`,
+    /// whose newest cut was that of `before`.
     #[must_use]
     pub fn writes(&self, me: ReplicaIndex, before: Epoch) -> Vec<Write> {
         let mut writes = adopt::cut(me, before, &self.head.opening.certified, &self.head.decision);
@@ -89,39 +96,62 @@ impl ShardState {
         writes
     }
 
-    /// Reads a snapshot and verifies all of it: signatures, accounts, objects, credits and completeness.
+    /// Reads a snapshot and verifies all of it: signatures, accounts, objects, credits and
+    /// completeness.
     ///
     /// Takes some hashes per account and row, and memory for the state, once.
     ///
     /// # Errors
     /// [`ImportError`].
-    pub fn read(file: &Path, network: &Network, checker: &dyn Checker) -> Result<ShardState, ImportError> {
+    pub fn read(
+        file: &Path,
+        network: &Network,
+        checker: &dyn Checker,
+    ) -> Result<ShardState, ImportError> {
         let refused = |source| ImportError::Refused { file: file.to_owned(), source };
         let order = || ImportError::Order(file.to_owned());
         let mut reader = Reader::open(file)?;
         let (hand_overs, head) = reader.beginning()?.ok_or_else(order)?;
         let header = &head.opening.certified.header;
-        let foreign = || ImportError::Foreign { file: file.to_owned(), shard: header.shard, network: header.network.0 };
-        let committee = network.committee(header.shard).filter(|_| header.network == network.id).ok_or_else(foreign)?;
+        let foreign = || ImportError::Foreign {
+            file: file.to_owned(),
+            shard: header.shard,
+            network: header.network.0,
+        };
+        let committee = network
+            .committee(header.shard)
+            .filter(|_| header.network == network.id)
+            .ok_or_else(foreign)?;
         let succession = Succession::verify(committee.clone(), &hand_overs, checker);
-        let succession = succession.map_err(|error| ImportError::HandOver(file.to_owned(), error))?;
+        let succession =
+            succession.map_err(|error| ImportError::HandOver(file.to_owned(), error))?;
         head.verify(&succession, checker).map_err(refused)?;
-        let (mut assembly, mut outboxes, mut backlog) = (Assembly::new(head), Vec::new(), None::<Backlog>);
+        let (mut assembly, mut outboxes, mut backlog) =
+            (Assembly::new(head), Vec::new(), None::<Backlog>);
         loop {
             let count = reader.count();
             let torn = FileError::Torn { file: file.to_owned(), bytes: reader.at() };
             match reader.part()?.ok_or(torn)? {
-                Part::Chunk(chunk) if backlog.is_none() => assembly.take(&chunk).map_err(refused)?,
+                Part::Chunk(chunk) if backlog.is_none() => {
+                    assembly.take(&chunk).map_err(refused)?
+                }
                 Part::Outbox(outbox) if outboxes.len() < MAX_SOURCES => {
-                    backlog = Some(outbox.verify(assembly.coverage().head(), &succession, checker).map_err(refused)?);
+                    backlog = Some(
+                        outbox
+                            .verify(assembly.coverage().head(), &succession, checker)
+                            .map_err(refused)?,
+                    );
                     outboxes.push((*outbox, reader.at()));
                 }
-                Part::Parcels(stretch) => backlog.as_mut().ok_or_else(order)?.take(&stretch).map_err(refused)?,
+                Part::Parcels(stretch) => {
+                    backlog.as_mut().ok_or_else(order)?.take(&stretch).map_err(refused)?
+                }
                 Part::End(before) if before == count && reader.part()?.is_none() => break,
                 _ => return Err(order()),
             }
         }
-        let fee_account = network.fee_account(assembly.coverage().head().opening.certified.header.shard);
+        let fee_account =
+            network.fee_account(assembly.coverage().head().opening.certified.header.shard);
         let (head, ledger) = assembly.finish(network.limits, fee_account).map_err(refused)?;
         Ok(ShardState { head, ledger, outboxes, file: file.to_owned(), hand_overs })
     }

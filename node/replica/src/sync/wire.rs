@@ -28,19 +28,24 @@ pub enum Ask {
     Head(Epoch),
     /// Accounts or objects of the held cut around a path. Answer: `Chunk`.
     Chunk(Epoch, Tree, [u8; PATH_BYTES]),
-    /// How much of each of your outboxes is consumed, and which is your newest header that lists it? Answer: `Outboxes`.
+    /// How much of each of your outboxes is consumed, and which is your newest header that lists
+    /// it? Answer: `Outboxes`.
     Outboxes,
     /// From followers: a replica's query after an absence. Answer: `Messages`.
     Follow(message::Ask),
-    /// The last of the credits to a shard from the first number up to the second. Answer: `Parcels`.
+    /// The last of the credits to a shard from the first number up to the second. Answer:
+    /// `Parcels`.
     Parcels(ShardAddress, u64, u64),
-    /// The decided cuts from a position on. The replica waits a while if it has none yet. Answer: `Cuts`.
+    /// The decided cuts from a position on. The replica waits a while if it has none yet. Answer:
+    /// `Cuts`.
     Cuts(Position),
-    /// A segment of the archive with the newest epochs of this span that you have. With an offset: the rest of one. Answer: `Segment`.
+    /// A segment of the archive with the newest epochs of this span that you have. With an offset:
+    /// the rest of one. Answer: `Segment`.
     Segment(Span, Option<u64>),
 }
 
-/// A position in the stream of cuts: an epoch, and the number of its messages that have been received.
+/// A position in the stream of cuts: an epoch, and the number of its messages that have been
+/// received.
 pub type Position = (Epoch, u32);
 
 /// The messages of one cut, or some of them if the cut is larger than an answer.
@@ -82,7 +87,8 @@ pub enum Answer {
     Parcels(Stretch),
     /// To `Cuts`: consecutive cuts, and the newest header if there are more.
     Cuts(Vec<CutPart>, Option<Box<CertifiedHeader>>),
-    /// To `Segment`: its next bytes without the checksum, and what to request next unless they are the last.
+    /// To `Segment`: its next bytes without the checksum, and what to request next unless they are
+    /// the last.
     Segment(Vec<u8>, Option<(Span, u64)>),
 }
 
@@ -127,7 +133,11 @@ mod tests {
     fn questions_are_told_from_calls_and_read_whole() {
         let path = KeyPath::new(&[7; 32]);
         let root = ShardAddress::ROOT;
-        for ask in [Ask::Standing, Ask::chunk(Epoch(9), Tree::Objects, &path), Ask::Parcels(root, 0, u64::MAX)] {
+        for ask in [
+            Ask::Standing,
+            Ask::chunk(Epoch(9), Tree::Objects, &path),
+            Ask::Parcels(root, 0, u64::MAX),
+        ] {
             let bytes = ask.encode();
             assert!(bytes.len() <= ASK_BYTES_MAX);
             assert_eq!(Ask::decode(&bytes), Some(ask));

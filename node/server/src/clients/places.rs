@@ -39,7 +39,11 @@ impl Places {
     ///
     /// # Errors
     /// The network that has all the places that it may have, and their number.
-    pub(crate) fn enter(self: &Arc<Self>, ip: IpAddr, evicted: CancellationToken) -> Result<Place, (IpNet, usize)> {
+    pub(crate) fn enter(
+        self: &Arc<Self>,
+        ip: IpAddr,
+        evicted: CancellationToken,
+    ) -> Result<Place, (IpNet, usize)> {
         let mut table = lock(&self.table);
         for (network, multiple) in client_networks(ip) {
             let max = self.per_address_max.saturating_mul(multiple as usize);
@@ -57,17 +61,23 @@ impl Places {
         Ok(Place { of: self.clone(), key })
     }
 
-    /// Takes a place from the network that holds most, and within it from the busiest address. That happens only if the network holds more
-    /// than that of `newcomer`, which has entered already. Returns whether a place was taken.
+    /// Takes a place from the network that holds most, and within it from the busiest address. That
+    /// happens only if the network holds more than that of `newcomer`, which has entered already.
+    /// Returns whether a place was taken.
     pub(crate) fn evict_for(&self, newcomer: Option<IpAddr>) -> bool {
         let mut table = lock(&self.table);
-        let own = newcomer.and_then(|ip| client_networks(ip).next_back()).map_or(1, |(widest, _)| table.count(&widest));
+        let own = newcomer
+            .and_then(|ip| client_networks(ip).next_back())
+            .map_or(1, |(widest, _)| table.count(&widest));
         // Of two networks with the same places, the wider one is chosen.
-        let heaviest = table.counts.iter().max_by_key(|(network, count)| (**count, !network.prefix_len()));
+        let heaviest =
+            table.counts.iter().max_by_key(|(network, count)| (**count, !network.prefix_len()));
         let Some((heaviest, _)) = heaviest.filter(|(_, count)| **count > own) else { return false };
         let held = table.holders.range((heaviest.network(), 0)..=(heaviest.broadcast(), u64::MAX));
-        let of_address = |ip| client_networks(ip).next().map(|(narrowest, _)| table.count(&narrowest));
-        let newest = held.map(|(key, _)| *key).max_by_key(|(ip, number)| (of_address(*ip), *number));
+        let of_address =
+            |ip| client_networks(ip).next().map(|(narrowest, _)| table.count(&narrowest));
+        let newest =
+            held.map(|(key, _)| *key).max_by_key(|(ip, number)| (of_address(*ip), *number));
         newest.and_then(|key| table.remove(key)).inspect(CancellationToken::cancel).is_some()
     }
 }
@@ -100,7 +110,9 @@ mod tests {
     #[test]
     fn each_network_has_so_many_places_and_gets_them_back() {
         let places = Places::new(2);
-        let enter = |subnet: u16| places.enter([0x2001, 0xdb8, 0, subnet, 0, 0, 0, 1].into(), CancellationToken::new());
+        let enter = |subnet: u16| {
+            places.enter([0x2001, 0xdb8, 0, subnet, 0, 0, 0, 1].into(), CancellationToken::new())
+        };
         let fill = |subnet| std::iter::from_fn(|| enter(subnet).ok()).collect::<Vec<_>>();
         let held = [0, 1, 2, 0x100, 0x200, 0x300].map(fill);
         assert_eq!(held.each_ref().map(Vec::len), [2, 2, 0, 2, 2, 0]);
@@ -112,12 +124,24 @@ mod tests {
     #[test]
     fn the_busiest_address_of_the_heaviest_network_loses_its_newest_place_until_all_are_equal() {
         let places = Places::new(64);
-        let ips = ["192.0.2.1", "192.0.2.1", "2001:db8::1", "2001:db8::2", "2001:db8:0:1::1", "198.51.100.1"];
+        let ips = [
+            "192.0.2.1",
+            "192.0.2.1",
+            "2001:db8::1",
+            "2001:db8::2",
+            "2001:db8:0:1::1",
+            "198.51.100.1",
+        ];
         let ips = ips.map(|ip| ip.parse::<IpAddr>().unwrap());
         let tokens = ips.map(|_| CancellationToken::new());
-        let _held: Vec<_> = ips.iter().zip(&tokens).map(|(ip, token)| places.enter(*ip, token.clone())).collect();
-        let evicted =
-            || (0..).zip(&tokens).filter_map(|(at, token)| token.is_cancelled().then_some(at)).collect::<Vec<_>>();
+        let _held: Vec<_> =
+            ips.iter().zip(&tokens).map(|(ip, token)| places.enter(*ip, token.clone())).collect();
+        let evicted = || {
+            (0..)
+                .zip(&tokens)
+                .filter_map(|(at, token)| token.is_cancelled().then_some(at))
+                .collect::<Vec<_>>()
+        };
         assert!(!places.evict_for(Some(ips[4])) && places.evict_for(Some(ips[5])));
         assert_eq!(evicted(), [3]);
         while places.evict_for(None) {}

@@ -8,12 +8,13 @@ use std::net::IpAddr;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-/// Most buckets. When there are so many, the full ones are deleted. If none is full, new clients share one bucket. So an attacker with
-/// many addresses slows down new clients, but cannot use up memory.
+/// Most buckets. When there are so many, the full ones are deleted. If none is full, new clients
+/// share one bucket. So an attacker with many addresses slows down new clients, but cannot use up
+/// memory.
 const BUCKETS_MAX: usize = 16_384;
 
-/// A bucket holds at most `rate × burst`. Work may begin while the bucket is above zero, and may take it below. So a single call may
-/// exceed the burst, and is then paid off.
+/// A bucket holds at most `rate × burst`. Work may begin while the bucket is above zero, and may
+/// take it below. So a single call may exceed the burst, and is then paid off.
 #[derive(Debug)]
 pub(super) struct RateLimit {
     /// The CPU time that a client gets in a second.
@@ -28,7 +29,8 @@ impl RateLimit {
         RateLimit { rate, burst, full_at: Mutex::default() }
     }
 
-    /// How long the emptiest bucket of a client's networks stays below zero; `None` if work may begin.
+    /// How long the emptiest bucket of a client's networks stays below zero; `None` if work may
+    /// begin.
     pub(super) fn overdraft(&self, ip: IpAddr, now: Instant) -> Option<Duration> {
         let mut buckets = lock(&self.full_at);
         let of = |(network, _)| {
@@ -43,17 +45,21 @@ impl RateLimit {
     pub(super) fn spend(&self, ip: IpAddr, time: Duration, now: Instant) {
         let mut buckets = lock(&self.full_at);
         for (network, multiple) in client_networks(ip) {
-            let refill = Duration::try_from_secs_f64(time.div_duration_f64(self.rate.saturating_mul(multiple)));
+            let refill = Duration::try_from_secs_f64(
+                time.div_duration_f64(self.rate.saturating_mul(multiple)),
+            );
             let key = key(&mut buckets, network, now);
             let full_at = buckets.entry(key).or_insert(now);
-            *full_at = now.max(*full_at).checked_add(refill.unwrap_or_default()).unwrap_or(*full_at);
+            *full_at =
+                now.max(*full_at).checked_add(refill.unwrap_or_default()).unwrap_or(*full_at);
         }
     }
 }
 
 /// The network itself if there is room for its bucket, or else the key of the shared bucket.
 fn key(buckets: &mut HashMap<IpNet, Instant>, network: IpNet, now: Instant) -> IpNet {
-    let has_room = |buckets: &HashMap<_, _>| buckets.len() < BUCKETS_MAX || buckets.contains_key(&network);
+    let has_room =
+        |buckets: &HashMap<_, _>| buckets.len() < BUCKETS_MAX || buckets.contains_key(&network);
     // A search takes long, so none is made while the shared bucket is in use.
     if !has_room(buckets) && buckets.get(&IpNet::default()).is_none_or(|full_at| *full_at <= now) {
         buckets.retain(|_, full_at| *full_at > now);
@@ -75,14 +81,16 @@ mod tests {
 
     #[test]
     fn burst_then_steady_rate() {
-        let (limit, ip, start) = (RateLimit::new(CALL * 10, SECOND), [192, 0, 2, 1].into(), Instant::now());
+        let (limit, ip, start) =
+            (RateLimit::new(CALL * 10, SECOND), [192, 0, 2, 1].into(), Instant::now());
         let calls = |now| (0..100).filter(|_| call(&limit, ip, now)).count();
         assert_eq!([calls(start), calls(start + SECOND / 10)], [10, 1]);
     }
 
     #[test]
     fn work_that_is_done_is_paid_off_before_the_next_call() {
-        let (limit, ip, now) = (RateLimit::new(CALL * 10, SECOND), [192, 0, 2, 1].into(), Instant::now());
+        let (limit, ip, now) =
+            (RateLimit::new(CALL * 10, SECOND), [192, 0, 2, 1].into(), Instant::now());
         limit.spend(ip, CALL * 20, now);
         limit.spend(ip, CALL * 20, now);
         assert_eq!(limit.overdraft(ip, now), Some(SECOND * 3));

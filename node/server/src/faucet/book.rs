@@ -18,7 +18,8 @@ pub(super) const VERSION: u32 = 1;
 
 const DAY_US: u64 = 86_400_000_000;
 
-/// Payments to one client in a day, however small: each costs the faucet a fee, and may create an account.
+/// Payments to one client in a day, however small: each costs the faucet a fee, and may create an
+/// account.
 pub(super) const CLIENT_PAYMENTS_MAX: u32 = 20;
 
 /// Clients in a day. This bounds the file, which is rewritten for each payment.
@@ -27,7 +28,8 @@ pub(super) const CLIENTS_MAX: usize = 10_000;
 /// Payments that are not in a cut yet.
 pub(super) const PENDING_MAX: usize = 64;
 
-/// The same on a development network, where a test may fund many accounts at once. A replica holds so many payments of one payer.
+/// The same on a development network, where a test may fund many accounts at once. A replica holds
+/// so many payments of one payer.
 const DEVELOPMENT_PENDING_MAX: usize = 1_024;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -74,7 +76,8 @@ pub(super) struct Funds {
 }
 
 impl Book {
-    /// Forgets the seqs of another account. The limits stay, so that a new key gives nobody a second allowance.
+    /// Forgets the seqs of another account. The limits stay, so that a new key gives nobody a
+    /// second allowance.
     pub(super) fn use_account(&mut self, account: Address) {
         if self.account.replace(Hex32(account.0)) != Some(Hex32(account.0)) {
             (self.next_seq, self.pending) = (0, Vec::new());
@@ -96,11 +99,18 @@ impl Book {
     }
 
     /// Whether the faucet may pay.
-    pub(super) fn check(&self, allowance: &Allowance, funds: Funds, wish: Wish) -> Result<(), RpcError> {
+    pub(super) fn check(
+        &self,
+        allowance: &Allowance,
+        funds: Funds,
+        wish: Wish,
+    ) -> Result<(), RpcError> {
         let max = allowance.client_daily;
         if wish.amount.0 > max {
             let text = format!("the faucet pays a client at most {max} a day");
-            return Err(RpcError::new(ErrorKind::FaucetLimit, text).with("max", max).retryable(false));
+            return Err(RpcError::new(ErrorKind::FaucetLimit, text)
+                .with("max", max)
+                .retryable(false));
         }
         self.check_funds(funds, wish.amount)?;
         self.check_day(allowance, wish)?;
@@ -108,10 +118,16 @@ impl Book {
     }
 
     /// Whether a development faucet may pay.
-    pub(super) fn check_without_limits(&self, funds: Funds, amount: Amount) -> Result<(), RpcError> {
+    pub(super) fn check_without_limits(
+        &self,
+        funds: Funds,
+        amount: Amount,
+    ) -> Result<(), RpcError> {
         if amount.0 > FAUCET_MAX {
             let text = format!("the faucet pays at most {FAUCET_MAX} at a time");
-            return Err(RpcError::new(ErrorKind::FaucetLimit, text).with("max", FAUCET_MAX).retryable(false));
+            return Err(RpcError::new(ErrorKind::FaucetLimit, text)
+                .with("max", FAUCET_MAX)
+                .retryable(false));
         }
         self.check_funds(funds, amount)?;
         self.check_pending(DEVELOPMENT_PENDING_MAX)
@@ -119,42 +135,60 @@ impl Book {
 
     fn check_pending(&self, max: usize) -> Result<(), RpcError> {
         if self.pending.len() >= max {
-            let text = format!("{max} payments of the faucet are under way; try again in a few seconds");
+            let text =
+                format!("{max} payments of the faucet are under way; try again in a few seconds");
             return Err(RpcError::new(ErrorKind::Overloaded, text));
         }
         Ok(())
     }
 
     fn check_funds(&self, Funds { balance, fee }: Funds, amount: Amount) -> Result<(), RpcError> {
-        let left =
-            self.pending.iter().try_fold(balance, |left, pending| left.after_paying(Amount(pending.amount), fee));
+        let left = self
+            .pending
+            .iter()
+            .try_fold(balance, |left, pending| left.after_paying(Amount(pending.amount), fee));
         let left = left.and_then(|left| left.0.checked_sub(fee.0)).unwrap_or(0);
         if amount.0 <= left {
             return Ok(());
         }
-        let text = format!("the faucet is drained: it can pay {left}, not {}. Ask its operator to refill it", amount.0);
+        let text = format!(
+            "the faucet is drained: it can pay {left}, not {}. Ask its operator to refill it",
+            amount.0
+        );
         Err(RpcError::new(ErrorKind::FaucetDrained, text).with("left", left))
     }
 
-    fn check_day(&self, allowance: &Allowance, Wish { client, amount, time_us }: Wish) -> Result<(), RpcError> {
+    fn check_day(
+        &self,
+        allowance: &Allowance,
+        Wish { client, amount, time_us }: Wish,
+    ) -> Result<(), RpcError> {
         if time_us / DAY_US > self.day {
             // No single amount exceeds a day's limits.
             return Ok(());
         }
         // The tightest of the client's networks counts.
         let usage = client_networks(client).map(|(network, multiple)| {
-            let (taken, max) = (self.taken_in(network), allowance.client_daily.saturating_mul(multiple.into()));
+            let (taken, max) =
+                (self.taken_in(network), allowance.client_daily.saturating_mul(multiple.into()));
             let payments_max = CLIENT_PAYMENTS_MAX.saturating_mul(multiple);
-            let left = if taken.payments < payments_max { max.saturating_sub(taken.amount) } else { 0 };
+            let left =
+                if taken.payments < payments_max { max.saturating_sub(taken.amount) } else { 0 };
             (left, network, taken, max, payments_max)
         });
-        let Some((own_left, network, taken, max, payments_max)) = usage.min_by_key(|(left, ..)| *left) else {
+        let Some((own_left, network, taken, max, payments_max)) =
+            usage.min_by_key(|(left, ..)| *left)
+        else {
             return Ok(());
         };
-        let all_left = match self.clients.contains_key(&key(client)) || self.clients.len() < CLIENTS_MAX {
-            true => self.clients.values().fold(allowance.daily, |left, taken| left.saturating_sub(taken.amount)),
-            false => 0,
-        };
+        let all_left =
+            match self.clients.contains_key(&key(client)) || self.clients.len() < CLIENTS_MAX {
+                true => self
+                    .clients
+                    .values()
+                    .fold(allowance.daily, |left, taken| left.saturating_sub(taken.amount)),
+                false => 0,
+            };
         let left = own_left.min(all_left);
         if amount.0 <= left {
             return Ok(());
@@ -162,14 +196,21 @@ impl Book {
         let why = if amount.0 > own_left {
             let (name, Taken { amount, payments }) = (network_name(network), taken);
             let noun = if payments == 1 { "payment" } else { "payments" };
-            format!("{name} has had {amount} in {payments} {noun}, and gets at most {max} in {payments_max} a day")
+            format!(
+                "{name} has had {amount} in {payments} {noun}, and gets at most {max} in \
+                 {payments_max} a day"
+            )
         } else {
             "the faucet has reached today's limit for all clients together".to_owned()
         };
         let less = if left > 0 { format!("ask for at most {left}, or ") } else { String::new() };
-        let wait = Duration::from_micros(self.day.saturating_add(1).saturating_mul(DAY_US).saturating_sub(time_us));
+        let wait = Duration::from_micros(
+            self.day.saturating_add(1).saturating_mul(DAY_US).saturating_sub(time_us),
+        );
         let text = format!("{why}; {less}try again in {}, at midnight UTC", duration(wait));
-        Err(RpcError::new(ErrorKind::FaucetLimit, text).with("left", left).with("retry_after_ms", wait.as_millis()))
+        Err(RpcError::new(ErrorKind::FaucetLimit, text)
+            .with("left", left)
+            .with("retry_after_ms", wait.as_millis()))
     }
 
     /// What the clients of a network have got today.

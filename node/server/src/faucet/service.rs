@@ -47,30 +47,43 @@ impl FaucetService {
         (Some(info), None)
     }
 
-    /// Answers a client of this node. On a development network the payee's shard pays, so that the money can be spent at once.
+    /// Answers a client of this node. On a development network the payee's shard pays, so that the
+    /// money can be spent at once.
     pub(crate) async fn call(&self, params: schema::Faucet) -> Result<Submitted, RpcError> {
         let is_development = self.purse()?.is_development();
         match self.node.home(&params.address)? {
-            shard if is_development && !self.node.is_in(shard) => self.forward(shard, &params).await,
+            shard if is_development && !self.node.is_in(shard) => {
+                self.forward(shard, &params).await
+            }
             _ => self.faucet(params).await,
         }
     }
 
-    /// Has exactly one replica of a shard pay, because each would pay from its own account. A query first finds one that answers.
-    async fn forward(&self, shard: ShardAddress, params: &schema::Faucet) -> Result<Submitted, RpcError> {
-        let replica = ReplicaIndex(self.forwarder.forward::<GetNodeInfo>(shard, &schema::Empty {}).await?.replica);
+    /// Has exactly one replica of a shard pay, because each would pay from its own account. A query
+    /// first finds one that answers.
+    async fn forward(
+        &self,
+        shard: ShardAddress,
+        params: &schema::Faucet,
+    ) -> Result<Submitted, RpcError> {
+        let replica = ReplicaIndex(
+            self.forwarder.forward::<GetNodeInfo>(shard, &schema::Empty {}).await?.replica,
+        );
         let request = Request::waiting(CallFaucet::NAME, params);
         match self.forwarder.ask_patiently::<Submitted>(NodeId { shard, replica }, &request).await {
             Err(error) if error.retryable && request.holders() > 0 => {
-                let text =
-                    format!("the faucet may have paid, so look at the balance before you ask again: {}", error.message);
+                let text = format!(
+                    "the faucet may have paid, so look at the balance before you ask again: {}",
+                    error.message
+                );
                 Err(RpcError::new(ErrorKind::Timeout, text).retryable(false))
             }
             paid => paid.inspect(|paid| self.forwarder.homes.note(&paid.id.0, shard)),
         }
     }
 
-    /// Signs one payment, and submits it until it has reached the wanted stage or the deadline has come.
+    /// Signs one payment, and submits it until it has reached the wanted stage or the deadline has
+    /// come.
     pub(crate) async fn faucet(&self, params: schema::Faucet) -> Result<Submitted, RpcError> {
         let (purse, payee) = (self.purse()?, self.node.address(&params.address)?);
         let amount = Amount(params.amount.map_or(purse.allowance.amount, |amount| amount.0));
@@ -80,17 +93,23 @@ impl FaucetService {
             None => return Err(no_faucet(None)),
         };
         let cut = self.account(purse).await?;
-        let signed = block_in_place(|| purse.sign(&self.node.view.genesis, cut, client, payee, amount))?;
+        let signed =
+            block_in_place(|| purse.sign(&self.node.view.genesis, cut, client, payee, amount))?;
         // The faucet is the client of this payment, so it is the one that repeats.
         loop {
             match self.payments.submit(HexBytes(signed.to_bytes()), wait).await {
-                Err(error) if error.retryable && after(RETRY) < context::deadline() => tokio::time::sleep(RETRY).await,
-                outcome => return outcome.map_err(|error| after_signing(signed.payment.id(), error)),
+                Err(error) if error.retryable && after(RETRY) < context::deadline() => {
+                    tokio::time::sleep(RETRY).await
+                }
+                outcome => {
+                    return outcome.map_err(|error| after_signing(signed.payment.id(), error));
+                }
             }
         }
     }
 
-    /// Submits signed payments until their seqs are used, also if their clients are gone or the node has restarted.
+    /// Submits signed payments until their seqs are used, also if their clients are gone or the
+    /// node has restarted.
     pub(crate) async fn resubmit(self: Arc<Self>) {
         let Ok(purse) = self.purse() else { return };
         loop {
@@ -102,10 +121,12 @@ impl FaucetService {
         }
     }
 
-    /// The balance of a faucet with its own key, and what it may pay in a day. It is `None` if the core does not answer within a second.
+    /// The balance of a faucet with its own key, and what it may pay in a day. It is `None` if the
+    /// core does not answer within a second.
     pub(crate) async fn funds(&self) -> Option<(u64, u64)> {
         let purse = self.purse().ok().filter(|purse| !purse.is_development())?;
-        let cut = tokio::time::timeout(Duration::from_secs(1), self.account(purse)).await.ok()?.ok()?;
+        let cut =
+            tokio::time::timeout(Duration::from_secs(1), self.account(purse)).await.ok()?.ok()?;
         Some((cut.balance.0, purse.allowance.daily))
     }
 
@@ -123,25 +144,41 @@ impl FaucetService {
             self.node.check_fresh()?;
         }
         let account = self.node.ask(move |replica, _| match is_live {
-            true => replica.ledger().account(&address).map(|account| (account.balance, account.next_seq)),
-            false => replica.ledger().cut_account(&address).map(|account| (account.balance, account.next_seq)),
+            true => replica
+                .ledger()
+                .account(&address)
+                .map(|account| (account.balance, account.next_seq)),
+            false => replica
+                .ledger()
+                .cut_account(&address)
+                .map(|account| (account.balance, account.next_seq)),
         });
         let (balance, next_seq) = account.await?.unwrap_or_default();
         Ok(Cut { balance, next_seq, time_us: self.node.handle.pulse().cut_us })
     }
 }
 
-/// The error for a payment that is signed. The usual advice, to send the same request again, would ask for a second payment.
+/// The error for a payment that is signed. The usual advice, to send the same request again, would
+/// ask for a second payment.
 fn after_signing(id: PaymentId, error: RpcError) -> RpcError {
     if !error.retryable {
-        return RpcError { message: format!("the faucet's payment {id} was refused: {}", error.message), ..error };
+        return RpcError {
+            message: format!("the faucet's payment {id} was refused: {}", error.message),
+            ..error
+        };
     }
-    let text =
-        format!("the faucet's payment {id} has not arrived yet ({}); it continues, so do not ask again", error.kind);
-    RpcError { stage: error.stage, ..RpcError::new(ErrorKind::Timeout, text).with("id", id).retryable(false) }
+    let text = format!(
+        "the faucet's payment {id} has not arrived yet ({}); it continues, so do not ask again",
+        error.kind
+    );
+    RpcError {
+        stage: error.stage,
+        ..RpcError::new(ErrorKind::Timeout, text).with("id", id).retryable(false)
+    }
 }
 
 fn no_faucet(url: Option<&str>) -> RpcError {
-    let elsewhere = url.map(|url| format!("; the network's faucet is at {url}")).unwrap_or_default();
+    let elsewhere =
+        url.map(|url| format!("; the network's faucet is at {url}")).unwrap_or_default();
     RpcError::new(ErrorKind::NotAvailable, format!("this node has no faucet{elsewhere}"))
 }

@@ -23,14 +23,24 @@ impl Bench {
     fn new() -> Bench {
         let dir = tempfile::tempdir().unwrap();
         let genesis = Shape::new(1, 3, 1, 500).genesis().with_limits(Limits::PUBLIC);
-        let cut = Cut { balance: Amount(1_000_000), next_seq: Seq(5), time_us: (20_000 * 24 + 22) * HOUR_US };
+        let cut = Cut {
+            balance: Amount(1_000_000),
+            next_seq: Seq(5),
+            time_us: (20_000 * 24 + 22) * HOUR_US,
+        };
         Bench { faucet: open(1, &dir).unwrap(), dir, genesis, cut }
     }
 
     /// The seq of the payment.
     fn ask(&self, client: &str, amount: u64) -> Result<u64, RpcError> {
         let payee = SecretKey::from_seed([9; 32]).public().address();
-        let signed = self.faucet.sign(&self.genesis, self.cut, client.parse().unwrap(), payee, Amount(amount))?;
+        let signed = self.faucet.sign(
+            &self.genesis,
+            self.cut,
+            client.parse().unwrap(),
+            payee,
+            Amount(amount),
+        )?;
         Ok(signed.payment.seq.0)
     }
 
@@ -49,7 +59,12 @@ fn limits_and_seqs_survive_a_restart_and_limits_end_at_midnight() {
     let pending = bench.faucet.pending(Seq(5));
     bench.faucet = open(1, &bench.dir).unwrap();
     assert_eq!((pending.len(), &pending), (1, &bench.faucet.pending(Seq(5))));
-    let error = bench.refuses("192.0.2.1", 31, ErrorKind::FaucetLimit, "at most 30, or try again in 2 h 0 min");
+    let error = bench.refuses(
+        "192.0.2.1",
+        31,
+        ErrorKind::FaucetLimit,
+        "at most 30, or try again in 2 h 0 min",
+    );
     assert_eq!(error.details["retry_after_ms"], "7200000");
     assert_eq!(bench.ask("::ffff:192.0.2.1", 30), Ok(6));
     bench.refuses("192.0.2.1", 1, ErrorKind::FaucetLimit, "192.0.2.1 has had 100");
@@ -69,7 +84,9 @@ fn limits_and_seqs_survive_a_restart_and_limits_end_at_midnight() {
 #[test]
 fn many_addresses_and_many_small_payments_are_bounded() {
     let bench = Bench::new();
-    assert!(!bench.refuses("192.0.2.1", 101, ErrorKind::FaucetLimit, "at most 100 a day").retryable);
+    assert!(
+        !bench.refuses("192.0.2.1", 101, ErrorKind::FaucetLimit, "at most 100 a day").retryable
+    );
     bench.refuses("192.0.2.1", 0, ErrorKind::AmountZero, "");
     bench.ask("2001:db8:1:1::1", 100).unwrap();
     bench.refuses("2001:db8:1:1::2", 1, ErrorKind::FaucetLimit, "2001:db8:1:1::/64 has had 100");
@@ -79,7 +96,12 @@ fn many_addresses_and_many_small_payments_are_bounded() {
         bench.ask("192.0.2.1", 1).unwrap();
     }
     bench.refuses("192.0.2.1", 1, ErrorKind::FaucetLimit, "has had 20 in 20");
-    bench.refuses("192.0.2.2", 31, ErrorKind::FaucetLimit, "all clients together; ask for at most 30");
+    bench.refuses(
+        "192.0.2.2",
+        31,
+        ErrorKind::FaucetLimit,
+        "all clients together; ask for at most 30",
+    );
 }
 
 #[test]
@@ -87,7 +109,11 @@ fn the_book_is_bounded() {
     let (bench, mut book) = (Bench::new(), Book::default());
     let allowance = Allowance { daily: u64::MAX, ..ALLOWANCE };
     let funds = Funds { balance: Amount(u64::MAX), fee: Amount(0) };
-    let wish = |n: usize| Wish { client: IpAddr::V4((n as u32).into()), amount: Amount(1), time_us: bench.cut.time_us };
+    let wish = |n: usize| Wish {
+        client: IpAddr::V4((n as u32).into()),
+        amount: Amount(1),
+        time_us: bench.cut.time_us,
+    };
     let signed = smt_api::example::signed_payment();
     let enter = |book: &mut Book, n| {
         book.count(wish(n));
@@ -97,7 +123,10 @@ fn the_book_is_bounded() {
     assert_eq!(book.check(&allowance, funds, wish(0)).unwrap_err().kind, ErrorKind::Overloaded);
     (PENDING_MAX..CLIENTS_MAX).for_each(|n| enter(&mut book, n));
     book.settle(book.next_seq());
-    assert_eq!(book.check(&allowance, funds, wish(CLIENTS_MAX)).unwrap_err().kind, ErrorKind::FaucetLimit);
+    assert_eq!(
+        book.check(&allowance, funds, wish(CLIENTS_MAX)).unwrap_err().kind,
+        ErrorKind::FaucetLimit
+    );
     assert_eq!(book.check(&allowance, funds, wish(0)), Ok(()));
 }
 

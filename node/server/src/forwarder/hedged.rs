@@ -14,11 +14,21 @@ pub(super) struct Hedged<'a, T> {
 }
 
 impl<'a, T> Hedged<'a, T> {
-    pub(super) fn new(attempts: Vec<BoxFuture<'a, T>>, delay: Duration, running_max: usize) -> Self {
-        Hedged { waiting: attempts.into_iter(), running: FuturesUnordered::new(), delay, running_max }
+    pub(super) fn new(
+        attempts: Vec<BoxFuture<'a, T>>,
+        delay: Duration,
+        running_max: usize,
+    ) -> Self {
+        Hedged {
+            waiting: attempts.into_iter(),
+            running: FuturesUnordered::new(),
+            delay,
+            running_max,
+        }
     }
 
-    /// The next result. It starts one more attempt, and another after each `delay` without a result.
+    /// The next result. It starts one more attempt, and another after each `delay` without a
+    /// result.
     pub(super) async fn next(&mut self) -> Option<T> {
         loop {
             self.running.extend(self.waiting.next());
@@ -40,7 +50,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_silent_attempt_is_passed_over_but_only_so_many_run_at_once() {
-        let attempts = vec![pending().boxed(), ready(1).boxed(), pending().boxed(), ready(3).boxed()];
+        let attempts =
+            vec![pending().boxed(), ready(1).boxed(), pending().boxed(), ready(3).boxed()];
         let mut hedged = Hedged::new(attempts, Duration::from_millis(1), 2);
         assert_eq!(hedged.next().await, Some(1));
         assert!(tokio::time::timeout(Duration::from_millis(50), hedged.next()).await.is_err());

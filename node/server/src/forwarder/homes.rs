@@ -1,7 +1,8 @@
 //! Where to look for a payment or operation, whose id does not name its shard.
 //!
-//! In a network of up to 243 shards a node asks them all. In a larger one it asks those of its district, and the shard that it remembers
-//! for an id which has passed through it. A client that is told `unknown_transaction` submits its payment again, which is always safe.
+//! In a network of up to 243 shards a node asks them all. In a larger one it asks those of its
+//! district, and the shard that it remembers for an id which has passed through it. A client that
+//! is told `unknown_transaction` submits its payment again, which is always safe.
 
 use smt_consensus::routes::DISTRICT_LEVELS;
 use smt_consensus::topology::district;
@@ -42,15 +43,20 @@ impl Homes {
         match self.searched() {
             ShardAddress::ROOT => String::new(),
             triangle => {
-                format!(", but this node searches only the shards in {triangle}: ask a node of the right shard")
+                format!(
+                    ", but this node searches only the shards in {triangle}: ask a node of the \
+                     right shard"
+                )
             }
         }
     }
 
     /// The shards to ask: `likely` and those of the own district, and then the distant ones.
     pub(super) fn in_turn(&self, likely: Option<ShardAddress>) -> [Vec<ShardAddress>; 2] {
-        let others = self.searched().shards(self.own.level()).filter(|shard| Some(*shard) != likely);
-        let (near, far): (Vec<_>, Vec<_>) = others.partition(|shard| district(*shard) == district(self.own));
+        let others =
+            self.searched().shards(self.own.level()).filter(|shard| Some(*shard) != likely);
+        let (near, far): (Vec<_>, Vec<_>) =
+            others.partition(|shard| district(*shard) == district(self.own));
         [likely.into_iter().chain(near).collect(), far]
     }
 

@@ -1,10 +1,13 @@
-//! Carries the calls of all clients to one replica, and their answers back. [`forwarded`] describes the protocol.
+//! Carries the calls of all clients to one replica, and their answers back. [`forwarded`] describes
+//! the protocol.
 //!
-//! The replica holds a call in memory until it has answered. So a call is charged to its client for that long, even if the client has gone,
-//! out of a window that is smaller than what a replica grants to a node.
+//! The replica holds a call in memory until it has answered. So a call is charged to its client for
+//! that long, even if the client has gone, out of a window that is smaller than what a replica
+//! grants to a node.
 //!
-//! The replica does not limit this node's clients, and a query's time and the length of its answer are known only afterwards. So a client
-//! has only a few queries at a replica at once. Its others wait here, and are refused if those have overdrawn its budget.
+//! The replica does not limit this node's clients, and a query's time and the length of its answer
+//! are known only afterwards. So a client has only a few queries at a replica at once. Its others
+//! wait here, and are refused if those have overdrawn its budget.
 
 use crate::clients::{Budget, Payer};
 use crate::context::{self, after};
@@ -27,7 +30,8 @@ use tokio::time::{Instant, timeout_at};
 /// The memory that the calls of this node's clients share at a replica.
 const WINDOW_BYTES: usize = 32 << 20;
 
-/// Most queries that a client and the networks around it have at a replica at once, for calls and again for subscriptions.
+/// Most queries that a client and the networks around it have at a replica at once, for calls and
+/// again for subscriptions.
 const QUERIES_MAX: usize = 32;
 
 /// Requests under way at once: one that the replica holds open, and the one that releases it.
@@ -75,15 +79,24 @@ impl Link {
         Link { calls, own: Share::of(&window), window, turns: Mutex::default() }
     }
 
-    /// Waits until the client of the running request may send another query. The node's own queries need no turn.
+    /// Waits until the client of the running request may send another query. The node's own queries
+    /// need no turn.
     ///
     /// # Errors
     /// `overloaded` if no turn is free by the deadline; `rate_limited`.
-    pub(super) async fn await_turn(&self, deadline: Instant) -> Result<Option<OwnedSemaphorePermit>, RpcError> {
+    pub(super) async fn await_turn(
+        &self,
+        deadline: Instant,
+    ) -> Result<Option<OwnedSemaphorePermit>, RpcError> {
         let payer = context::payer();
         let Some(account) = payer.account() else { return Ok(None) };
         let turn = timeout_at(deadline, self.turns_of(account).acquire_owned()).await;
-        let busy = || RpcError::new(ErrorKind::Overloaded, format!("this client has {QUERIES_MAX} queries under way"));
+        let busy = || {
+            RpcError::new(
+                ErrorKind::Overloaded,
+                format!("this client has {QUERIES_MAX} queries under way"),
+            )
+        };
         payer.check()?;
         Ok(turn.map_err(|_| busy())?.ok())
     }
@@ -99,7 +112,8 @@ impl Link {
         turns.entry(account).or_insert_with(|| Arc::new(Semaphore::new(QUERIES_MAX))).clone()
     }
 
-    /// Queues a call of the running request, which keeps its turn until it is answered. The receiver fails if the answer is lost.
+    /// Queues a call of the running request, which keeps its turn until it is answered. The
+    /// receiver fails if the answer is lost.
     ///
     /// # Errors
     /// `overloaded` if the client's calls fill its share of the window; `body_too_large`.
@@ -111,14 +125,21 @@ impl Link {
         turn: Option<OwnedSemaphorePermit>,
     ) -> Result<oneshot::Receiver<Answer>, RpcError> {
         if params.len().saturating_add(ENVELOPE_BYTES) > OTHER_REQUEST_BYTES_MAX {
-            let text = format!("the parameters have {} bytes, which is too long to be forwarded", params.len());
+            let text = format!(
+                "the parameters have {} bytes, which is too long to be forwarded",
+                params.len()
+            );
             return Err(RpcError::new(ErrorKind::BodyTooLarge, text));
         }
         let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
-        let share = payer.client().map_or_else(|| self.own.clone(), |client| client.memory.within(&self.window));
-        let load = u32::try_from(share.held().div_ceil(CALL_BYTES).saturating_add(1)).unwrap_or(u32::MAX);
+        let share = payer
+            .client()
+            .map_or_else(|| self.own.clone(), |client| client.memory.within(&self.window));
+        let load =
+            u32::try_from(share.held().div_ceil(CALL_BYTES).saturating_add(1)).unwrap_or(u32::MAX);
         let (client, viewer) = (payer.widest_party(), context::viewer());
-        let call = Call { id: 0, method: method.to_owned(), params, timeout_ms: 0, load, client, viewer };
+        let call =
+            Call { id: 0, method: method.to_owned(), params, timeout_ms: 0, load, client, viewer };
         let pending = Pending {
             reply,
             deadline,
@@ -142,13 +163,21 @@ struct Calls {
     next_sweep: Instant,
 }
 
-async fn run(swarm: SwarmHandle, peer: PeerId, mut handed_over: mpsc::UnboundedReceiver<(Call, Pending)>) {
+async fn run(
+    swarm: SwarmHandle,
+    peer: PeerId,
+    mut handed_over: mpsc::UnboundedReceiver<(Call, Pending)>,
+) {
     let next_id = getrandom::u64().unwrap_or_default();
-    let mut calls = Calls { unsent: Queue::new(), sent: HashMap::new(), next_id, next_sweep: Instant::now() };
+    let mut calls =
+        Calls { unsent: Queue::new(), sent: HashMap::new(), next_id, next_sweep: Instant::now() };
     let (mut requests, mut new) = (FuturesUnordered::new(), Vec::new());
     loop {
-        let needs_collecting = |calls: &Calls, under_way: usize| under_way == 0 && !calls.sent.is_empty();
-        while requests.len() < REQUESTS_MAX && (!calls.unsent.is_empty() || needs_collecting(&calls, requests.len())) {
+        let needs_collecting =
+            |calls: &Calls, under_way: usize| under_way == 0 && !calls.sent.is_empty();
+        while requests.len() < REQUESTS_MAX
+            && (!calls.unsent.is_empty() || needs_collecting(&calls, requests.len()))
+        {
             let body = forwarded::encode_request(calls.next_request());
             requests.push(swarm.request_when_free(peer, body, BUSY_LIMIT, REQUEST_LIMIT));
         }
@@ -178,7 +207,11 @@ impl Calls {
             let left = pending.deadline.saturating_duration_since(Instant::now());
             self.next_id = self.next_id.wrapping_add(1);
             self.sent.insert(self.next_id, pending);
-            Call { id: self.next_id, timeout_ms: u32::try_from(left.as_millis()).unwrap_or(u32::MAX), ..call }
+            Call {
+                id: self.next_id,
+                timeout_ms: u32::try_from(left.as_millis()).unwrap_or(u32::MAX),
+                ..call
+            }
         });
         numbered.collect()
     }
@@ -186,8 +219,13 @@ impl Calls {
     fn deliver(&mut self, answers: Vec<Answer>) {
         for answer in answers {
             // The turn ends only after the client has been charged.
-            let Some(Pending { reply, payer, since, _turn, .. }) = self.sent.remove(&answer.id) else { continue };
-            payer.spend(Duration::from_micros(answer.spent_us.into()).min(since.elapsed()).min(SPENT_MAX));
+            let Some(Pending { reply, payer, since, _turn, .. }) = self.sent.remove(&answer.id)
+            else {
+                continue;
+            };
+            payer.spend(
+                Duration::from_micros(answer.spent_us.into()).min(since.elapsed()).min(SPENT_MAX),
+            );
             // The client may be gone, or another replica may have been faster.
             drop(reply.send(answer));
         }

@@ -1,4 +1,5 @@
-//! Weighs the answers of a shard's replicas, so that one of them cannot decide with an error or with old data.
+//! Weighs the answers of a shard's replicas, so that one of them cannot decide with an error or
+//! with old data.
 
 use smt_api::error::{ErrorKind, RpcError};
 
@@ -29,13 +30,15 @@ impl<T> Witnesses<T> {
         Witnesses { enough, one_honest, valid: Vec::new(), errors: Vec::new() }
     }
 
-    /// Adds an answer; one that has failed its check is `None`, and counts as silence. Returns whether no more are needed.
+    /// Adds an answer; one that has failed its check is `None`, and counts as silence. Returns
+    /// whether no more are needed.
     pub(crate) fn add(&mut self, answer: Result<Option<T>, RpcError>) -> bool {
         match answer {
             Ok(valid) => self.valid.extend(valid),
             Err(error) => self.errors.push(error),
         }
-        self.has_enough() || self.errors.last().is_some_and(|last| self.count(last.kind) >= self.one_honest)
+        self.has_enough()
+            || self.errors.last().is_some_and(|last| self.count(last.kind) >= self.one_honest)
     }
 
     pub(crate) fn has_enough(&self) -> bool {
@@ -44,7 +47,8 @@ impl<T> Witnesses<T> {
 
     /// The valid answer with the highest `rank`, or else the most frequent error.
     ///
-    /// Too few valid answers stand only if no replica has asked for patience, or a liar would win by answering early.
+    /// Too few valid answers stand only if no replica has asked for patience, or a liar would win
+    /// by answering early.
     pub(crate) fn best<K: Ord>(mut self, rank: impl Fn(&T) -> K) -> Result<T, RpcError> {
         if !self.has_enough() && self.errors.iter().any(|error| DELAYS.contains(&error.kind)) {
             self.valid.clear();
@@ -69,7 +73,9 @@ mod tests {
     /// The index of the last answer that a triad's witnesses need, and their result.
     fn weigh(enough: Enough, answers: &[Answer]) -> (Option<usize>, Result<u8, ErrorKind>) {
         let mut witnesses = Witnesses::new(enough, 2);
-        let last = answers.iter().position(|answer| witnesses.add(answer.map_err(|kind| RpcError::new(kind, ""))));
+        let last = answers
+            .iter()
+            .position(|answer| witnesses.add(answer.map_err(|kind| RpcError::new(kind, ""))));
         (last, witnesses.best(|epoch| *epoch).map_err(|error| error.kind))
     }
 
@@ -77,7 +83,10 @@ mod tests {
     fn one_false_error_or_answer_ends_nothing() {
         for lie in [Err(InvalidParams), Ok(None)] {
             assert_eq!(weigh(Enough::Any, &[lie, Ok(Some(7)), Ok(Some(8))]), (Some(1), Ok(7)));
-            assert_eq!(weigh(Enough::Any, &[lie, Err(NotYet), Err(NotYet)]), (Some(2), Err(NotYet)));
+            assert_eq!(
+                weigh(Enough::Any, &[lie, Err(NotYet), Err(NotYet)]),
+                (Some(2), Err(NotYet))
+            );
         }
         assert_eq!(weigh(Enough::Any, &[Err(InvalidParams); 3]), (Some(1), Err(InvalidParams)));
         assert_eq!(weigh(Enough::Any, &[Ok(None)]), (None, Err(ShardUnavailable)));

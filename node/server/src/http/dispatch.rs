@@ -18,8 +18,8 @@ use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::{CALL_BYTES, Charge};
 use smt_api::methods::{
-    self, CallFaucet, CallSubscribe, CallUnsubscribe, Discover, GetChallenge, MethodDef, MethodRow, Permission,
-    SetLogLevel, SetWill,
+    self, CallFaucet, CallSubscribe, CallUnsubscribe, Discover, GetChallenge, MethodDef, MethodRow,
+    Permission, SetLogLevel, SetWill,
 };
 use smt_api::schema::{self, Subscribe};
 use smt_api::traffic::{Traffic, TrafficSample};
@@ -43,8 +43,16 @@ const WILL_PAUSE: Duration = Duration::from_millis(250);
 /// A back end without its type, so that the server is compiled once and not for each back end.
 trait Handler: Send + Sync {
     /// Decodes the parameters at once. The result does not borrow `params`.
-    fn call<'a>(&'a self, row: &'static MethodRow, params: &str) -> Result<Work<'a, String>, RpcError>;
-    fn subscribe<'a>(&'a self, request: Subscribe, sink: EventSink) -> BoxFuture<'a, Result<(), RpcError>>;
+    fn call<'a>(
+        &'a self,
+        row: &'static MethodRow,
+        params: &str,
+    ) -> Result<Work<'a, String>, RpcError>;
+    fn subscribe<'a>(
+        &'a self,
+        request: Subscribe,
+        sink: EventSink,
+    ) -> BoxFuture<'a, Result<(), RpcError>>;
     fn submit(&self, operation: HexBytes) -> Work<'_, schema::OperationResult>;
     fn health(&self) -> Health;
     fn realm(&self) -> Realm;
@@ -117,7 +125,8 @@ pub(crate) struct Caller<'a> {
 /// A reply's text with the memory held for it.
 pub(crate) struct Reply {
     pub(crate) text: String,
-    /// Empty for an error that refuses a whole request. That is short, and a connection has few requests at a time.
+    /// Empty for an error that refuses a whole request. That is short, and a connection has few
+    /// requests at a time.
     pub(crate) charges: Vec<Charge>,
 }
 
@@ -168,7 +177,13 @@ pub(crate) struct Dispatcher {
 impl Dispatcher {
     pub(crate) fn new<B: Backend>(backend: Arc<B>, config: RpcConfig) -> Dispatcher {
         let (clients, traffic) = (Clients::new(&config), Traffic::default());
-        Dispatcher { handler: Box::new(Erased(backend)), clients, traffic, config, socket_calls: 0.into() }
+        Dispatcher {
+            handler: Box::new(Erased(backend)),
+            clients,
+            traffic,
+            config,
+            socket_calls: 0.into(),
+        }
     }
 
     pub(crate) fn health(&self) -> Health {
@@ -182,24 +197,45 @@ impl Dispatcher {
         self.handler.metrics(TrafficSample { connections, held, charged, calls, errors }).await
     }
 
-    /// Answers an HTTP body or a WebSocket message, for which `charge` holds memory. Never fails and never panics:
-    /// errors are in the reply.
-    pub(crate) async fn process(&self, body: Vec<u8>, mut charge: Charge, caller: Caller<'_>) -> Answer {
+    /// Answers an HTTP body or a WebSocket message, for which `charge` holds memory. Never fails
+    /// and never panics: errors are in the reply.
+    pub(crate) async fn process(
+        &self,
+        body: Vec<u8>,
+        mut charge: Charge,
+        caller: Caller<'_>,
+    ) -> Answer {
         let (calls, is_batch) = match self.parse(&body, caller) {
             Ok(Request::One(call)) => (vec![call], false),
             Ok(Request::Many { calls, .. }) => (calls, true),
             Err(error) => return self.refuse(None, &error),
         };
-        let mut for_calls = match caller.client.memory.take(calls.len().saturating_mul(CALL_BYTES)) {
+        let mut for_calls = match caller.client.memory.take(calls.len().saturating_mul(CALL_BYTES))
+        {
             Ok(charge) => charge,
-            Err(error) => return self.refuse(calls.iter().flatten().next().filter(|_| !is_batch), &error),
+            Err(error) => {
+                return self.refuse(calls.iter().flatten().next().filter(|_| !is_batch), &error);
+            }
         };
-        // Calls may wait for a minute, so the request is freed before. Their decoded parameters take about as much as their text.
-        charge.shrink(calls.iter().flatten().filter_map(|call| call.params).map(|params| params.get().len()).sum());
+        // Calls may wait for a minute, so the request is freed before. Their decoded parameters
+        // take about as much as their text.
+        charge.shrink(
+            calls
+                .iter()
+                .flatten()
+                .filter_map(|call| call.params)
+                .map(|params| params.get().len())
+                .sum(),
+        );
         // Calls start in order, so that payments of one payer stay in seq order.
-        let calls: Vec<Begun<'_>> = calls.into_iter().map(|call| self.begin(call, caller)).collect();
+        let calls: Vec<Begun<'_>> =
+            calls.into_iter().map(|call| self.begin(call, caller)).collect();
         drop(body);
-        let mut answer = if is_batch { self.batch(calls, caller).await } else { self.single(calls, caller).await };
+        let mut answer = if is_batch {
+            self.batch(calls, caller).await
+        } else {
+            self.single(calls, caller).await
+        };
         if let Some(reply) = &mut answer.reply {
             for_calls.shrink(reply.text.len());
             reply.charges.push(for_calls);
@@ -211,7 +247,10 @@ impl Dispatcher {
     fn refuse(&self, call: Option<&Call<'_>>, error: &RpcError) -> Answer {
         self.traffic.failed(error.kind);
         let id = call.and_then(|call| call.id).map(RawValue::get).filter(|id| id_allowed(id));
-        Answer { reply: Some(short(envelope(id.unwrap_or("null"), Err(error.clone())))), starts: Vec::new() }
+        Answer {
+            reply: Some(short(envelope(id.unwrap_or("null"), Err(error.clone())))),
+            starts: Vec::new(),
+        }
     }
 
     /// Decodes a request. Errors before the first call cost as much as one call.
@@ -279,7 +318,10 @@ impl Dispatcher {
         };
         let nameless = Some("null".to_owned());
         let Some(Call { jsonrpc, id, method, params, login }) = call else {
-            return refuse(nameless, "a request must be an object with jsonrpc, id, method and params");
+            return refuse(
+                nameless,
+                "a request must be an object with jsonrpc, id, method and params",
+            );
         };
         let id = id.map(RawValue::get);
         if id.is_some_and(|id| !id_allowed(id)) {
@@ -289,7 +331,9 @@ impl Dispatcher {
         if request::string(jsonrpc).as_deref() != Some("2.0") {
             return refuse(id, "jsonrpc must be \"2.0\"");
         }
-        let Some(method) = request::string(method) else { return refuse(id, "method must be a string") };
+        let Some(method) = request::string(method) else {
+            return refuse(id, "method must be a string");
+        };
         let row = methods::find(&method);
         let work = match row {
             Some(row) => self.prepare(row, params.map_or("{}", RawValue::get), login, caller),
@@ -322,11 +366,18 @@ impl Dispatcher {
             match tokio::time::timeout(limit, work).await {
                 Ok(Ok(outcome)) => outcome,
                 Ok(Err(_panic)) => {
-                    tracing::error!(method = row.name, "a method of the JSON-RPC back end panicked");
-                    Err(RpcError::new(ErrorKind::Internal, format!("{} has failed with an internal error", row.name)))
+                    tracing::error!(
+                        method = row.name,
+                        "a method of the JSON-RPC back end panicked"
+                    );
+                    Err(RpcError::new(
+                        ErrorKind::Internal,
+                        format!("{} has failed with an internal error", row.name),
+                    ))
                 }
                 Err(_elapsed) => {
-                    let text = format!("{} did not answer within {} ms", row.name, limit.as_millis());
+                    let text =
+                        format!("{} did not answer within {} ms", row.name, limit.as_millis());
                     Err(unknown_outcome(row, text))
                 }
             }
@@ -334,12 +385,13 @@ impl Dispatcher {
     }
 
     fn verify(&self, login: &RawValue, caller: Caller<'_>) -> Result<Address, RpcError> {
-        let text =
-            request::string(Some(login)).ok_or_else(|| RpcError::new(ErrorKind::BadLogin, "login must be a string"))?;
+        let text = request::string(Some(login))
+            .ok_or_else(|| RpcError::new(ErrorKind::BadLogin, "login must be a string"))?;
         login::verify(&text, &self.handler.realm(), &self.config.allowed_hosts, caller.local)
     }
 
-    /// Submits the wills of a connection that has ended. Its client has paid their price, but they still count against its other limits.
+    /// Submits the wills of a connection that has ended. Its client has paid their price, but they
+    /// still count against its other limits.
     pub(super) async fn execute(&self, wills: &Wills, client: &Client) {
         let wills = wills.take();
         let all = wills.iter().map(|(operation, _)| self.insist(operation)).collect::<Vec<_>>();
@@ -355,27 +407,35 @@ impl Dispatcher {
         }
     }
 
-    /// Waits for a call's result: a reply, or none for a notification. The call's own memory covers a short reply, and a long one is
-    /// charged, whether it is a result or an error.
+    /// Waits for a call's result: a reply, or none for a notification. The call's own memory covers
+    /// a short reply, and a long one is charged, whether it is a result or an error.
     async fn end(&self, call: Begun<'_>, caller: Caller<'_>) -> (Option<Reply>, Option<Start>) {
         let outcome = match call.work {
             Ok(work) => work.await,
             Err(error) => Err(error),
         };
         let (result, start) = match outcome {
-            Ok((result, _)) if result.len() > self.config.response_bytes_max => (Err(self.response_too_large()), None),
+            Ok((result, _)) if result.len() > self.config.response_bytes_max => {
+                (Err(self.response_too_large()), None)
+            }
             Ok((result, start)) => (Ok(result), start),
             Err(error) => (Err(error), None),
         };
         let result = result.inspect_err(|error| self.traffic.failed(error.kind));
         let Some(id) = call.id else { return (None, start) };
         let text = envelope(&id, result);
-        let error = match (text.len() > CALL_BYTES).then(|| caller.client.memory.take(text.len())).transpose() {
-            Ok(charge) => return (Some(Reply { text, charges: charge.into_iter().collect() }), start),
+        let error = match (text.len() > CALL_BYTES)
+            .then(|| caller.client.memory.take(text.len()))
+            .transpose()
+        {
+            Ok(charge) => {
+                return (Some(Reply { text, charges: charge.into_iter().collect() }), start);
+            }
             Err(error) => match call.row.filter(|row| row.permission == Permission::Write) {
-                Some(row) => {
-                    unknown_outcome(row, format!("the call has run, but its reply was dropped: {}", error.message))
-                }
+                Some(row) => unknown_outcome(
+                    row,
+                    format!("the call has run, but its reply was dropped: {}", error.message),
+                ),
                 None => error,
             },
         };
@@ -399,11 +459,15 @@ impl Dispatcher {
             CallSubscribe::NAME => {
                 let request = decode::<Subscribe>(params)?;
                 let subscriptions = caller.subscriptions.ok_or_else(websocket_only)?;
-                let id = subscriptions.reserve(self.config.subscriptions_max, &caller.client.memory)?;
+                let id =
+                    subscriptions.reserve(self.config.subscriptions_max, &caller.client.memory)?;
                 Ok(Box::pin(async move {
-                    let (topic, wants_patches) = (request.topic, request.patches.unwrap_or_default());
-                    let (memory, outlet) = (caller.client.memory.clone(), subscriptions.outlet.clone());
-                    let (sink, source) = EventSink::new(self.config.subscription_queue_max, memory, outlet);
+                    let (topic, wants_patches) =
+                        (request.topic, request.patches.unwrap_or_default());
+                    let (memory, outlet) =
+                        (caller.client.memory.clone(), subscriptions.outlet.clone());
+                    let (sink, source) =
+                        EventSink::new(self.config.subscription_queue_max, memory, outlet);
                     if let Err(error) = self.handler.subscribe(request, sink).await {
                         subscriptions.remove(id);
                         return Err(error);
@@ -424,11 +488,16 @@ impl Dispatcher {
             }
             SetWill::NAME => {
                 let wills = caller.wills.ok_or_else(websocket_only)?;
-                now(encode(&wills.set(decode(params)?, &self.handler.realm(), &caller.client.memory)?)?)
+                now(encode(&wills.set(
+                    decode(params)?,
+                    &self.handler.realm(),
+                    &caller.client.memory,
+                )?)?)
             }
             SetLogLevel::NAME => {
                 let request = decode::<schema::LogFilter>(params)?;
-                let refused = |error: FilterError| RpcError::new(ErrorKind::InvalidParams, error.to_string());
+                let refused =
+                    |error: FilterError| RpcError::new(ErrorKind::InvalidParams, error.to_string());
                 let before = logging::change(&request.filter).map_err(refused)?;
                 tracing::info!(filter = request.filter, before, "changed the log filter");
                 now(encode(&schema::LogFilterSet { before })?)
@@ -442,28 +511,37 @@ impl Dispatcher {
 
     fn response_too_large(&self) -> RpcError {
         let max = self.config.response_bytes_max;
-        RpcError::new(ErrorKind::ResponseTooLarge, format!("the reply is longer than {max} bytes: ask for less"))
-            .with("max", max)
+        RpcError::new(
+            ErrorKind::ResponseTooLarge,
+            format!("the reply is longer than {max} bytes: ask for less"),
+        )
+        .with("max", max)
     }
 }
 
 /// Whether an id is valid: a string, a number or null.
 fn id_allowed(id: &str) -> bool {
-    id.len() <= ID_BYTES_MAX && (id == "null" || id.starts_with(|first: char| "\"-0123456789".contains(first)))
+    id.len() <= ID_BYTES_MAX
+        && (id == "null" || id.starts_with(|first: char| "\"-0123456789".contains(first)))
 }
 
 pub(super) fn unknown_method(name: &str) -> RpcError {
-    RpcError::new(ErrorKind::UnknownMethod, format!("there is no method {name:.80?}; rpc.discover lists all"))
+    RpcError::new(
+        ErrorKind::UnknownMethod,
+        format!("there is no method {name:.80?}; rpc.discover lists all"),
+    )
 }
 
-/// The error for a call that may have had its effect. Each call of the faucet is a new payment, so that alone must not be repeated.
+/// The error for a call that may have had its effect. Each call of the faucet is a new payment, so
+/// that alone must not be repeated.
 fn unknown_outcome(row: &MethodRow, text: String) -> RpcError {
     RpcError::new(ErrorKind::Timeout, text).retryable(row.name != CallFaucet::NAME)
 }
 
 fn unauthorized(method: &str) -> RpcError {
     let text = format!(
-        "{method} needs the token in admin.toml of the node's state directory, in the HTTP header Authorization: Bearer TOKEN"
+        "{method} needs the token in admin.toml of the node's state directory, in the HTTP header \
+         Authorization: Bearer TOKEN"
     );
     RpcError::new(ErrorKind::Unauthorized, text)
 }
@@ -476,8 +554,11 @@ fn websocket_only() -> RpcError {
 }
 
 pub(crate) fn body_too_large(got: usize, max: usize) -> RpcError {
-    RpcError::new(ErrorKind::BodyTooLarge, format!("the request has at least {got} bytes; at most {max} are allowed"))
-        .with("max", max)
+    RpcError::new(
+        ErrorKind::BodyTooLarge,
+        format!("the request has at least {got} bytes; at most {max} are allowed"),
+    )
+    .with("max", max)
 }
 
 fn malformed(error: &serde_json::Error) -> RpcError {
@@ -485,8 +566,9 @@ fn malformed(error: &serde_json::Error) -> RpcError {
 }
 
 fn encode<R: Serialize>(reply: &R) -> Result<String, RpcError> {
-    serde_json::to_string(reply)
-        .map_err(|error| RpcError::new(ErrorKind::Internal, format!("cannot encode the reply: {error}")))
+    serde_json::to_string(reply).map_err(|error| {
+        RpcError::new(ErrorKind::Internal, format!("cannot encode the reply: {error}"))
+    })
 }
 
 /// A JSON-RPC reply with a result that is already JSON.

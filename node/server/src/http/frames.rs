@@ -1,14 +1,17 @@
 //! Turns the bytes of a WebSocket into messages and back (RFC 6455, section 5).
 //!
-//! The library only parses and writes the headers. Its own reader reserves the announced length of a message without asking, and its
-//! buffers never shrink, so a stranger could take megabytes with each of 10,000 connections. Here a message is charged to its connection
-//! before it is stored, and an idle connection has no buffer.
+//! The library only parses and writes the headers. Its own reader reserves the announced length of
+//! a message without asking, and its buffers never shrink, so a stranger could take megabytes with
+//! each of 10,000 connections. Here a message is charged to its connection before it is stored, and
+//! an idle connection has no buffer.
 
 use smt_api::error::RpcError;
 use smt_api::memory::{Charge, Share};
 use std::io::Cursor;
 use tokio_tungstenite::tungstenite::protocol::frame::FrameHeader;
-pub(super) use tokio_tungstenite::tungstenite::protocol::frame::coding::{CloseCode, Control, Data, OpCode};
+pub(super) use tokio_tungstenite::tungstenite::protocol::frame::coding::{
+    CloseCode, Control, Data, OpCode,
+};
 
 /// Longest payload of a control frame.
 const CONTROL_BYTES_MAX: usize = 125;
@@ -72,9 +75,13 @@ impl Decoder {
     pub(super) fn decode(&mut self) -> Result<Option<Received>, CloseCode> {
         while let Some(mut frame) = self.next_frame()? {
             if let OpCode::Data(_) = frame.opcode {
-                self.reserve(frame.missing.min(self.input.len().saturating_sub(self.consumed)), frame.is_final);
+                self.reserve(
+                    frame.missing.min(self.input.len().saturating_sub(self.consumed)),
+                    frame.is_final,
+                );
             }
-            let (rest, mut control) = (self.input.get(self.consumed..).unwrap_or_default(), Vec::new());
+            let (rest, mut control) =
+                (self.input.get(self.consumed..).unwrap_or_default(), Vec::new());
             let (part, to) = match (frame.opcode, rest.get(..frame.missing), &mut self.message) {
                 (OpCode::Control(_), all, _) => (all.unwrap_or_default(), Some(&mut control)),
                 (_, all, Some((Ok((bytes, _)), _))) => (all.unwrap_or(rest), Some(bytes)),
@@ -94,11 +101,14 @@ impl Decoder {
                 OpCode::Control(Control::Pong) => Ok(Some(Received::Pong)),
                 OpCode::Control(_) if control.len() == 1 => Err(CloseCode::Protocol),
                 OpCode::Control(_) => Err(CloseCode::Normal),
-                OpCode::Data(_) if frame.is_final => Ok(self.message.take().map(|(whole, _)| Received::Message(whole))),
+                OpCode::Data(_) if frame.is_final => {
+                    Ok(self.message.take().map(|(whole, _)| Received::Message(whole)))
+                }
                 OpCode::Data(_) => continue,
             };
         }
-        self.input = self.input.get(std::mem::take(&mut self.consumed)..).unwrap_or_default().to_vec();
+        self.input =
+            self.input.get(std::mem::take(&mut self.consumed)..).unwrap_or_default().to_vec();
         Ok(None)
     }
 
@@ -108,17 +118,29 @@ impl Decoder {
             return Ok(self.frame.take());
         }
         let mut rest = Cursor::new(self.input.get(self.consumed..).unwrap_or_default());
-        let Some((header, length)) = FrameHeader::parse(&mut rest).map_err(|_| CloseCode::Protocol)? else {
+        let Some((header, length)) =
+            FrameHeader::parse(&mut rest).map_err(|_| CloseCode::Protocol)?
+        else {
             return Ok(None);
         };
-        let [header_bytes, missing] = [rest.position(), length].map(|n| usize::try_from(n).unwrap_or(usize::MAX));
+        let [header_bytes, missing] =
+            [rest.position(), length].map(|n| usize::try_from(n).unwrap_or(usize::MAX));
         self.consumed = self.consumed.saturating_add(header_bytes);
-        let FrameHeader { is_final, rsv1: false, rsv2: false, rsv3: false, opcode, mask: Some(mask) } = header else {
+        let FrameHeader {
+            is_final,
+            rsv1: false,
+            rsv2: false,
+            rsv3: false,
+            opcode,
+            mask: Some(mask),
+        } = header
+        else {
             return Err(CloseCode::Protocol);
         };
         match (opcode, &self.message) {
             (OpCode::Control(_), _) if is_final && missing <= CONTROL_BYTES_MAX => {}
-            (OpCode::Data(Data::Text | Data::Binary), None) | (OpCode::Data(Data::Continue), Some(_)) => {
+            (OpCode::Data(Data::Text | Data::Binary), None)
+            | (OpCode::Data(Data::Continue), Some(_)) => {
                 self.announce(missing)?;
             }
             _ => return Err(CloseCode::Protocol),
@@ -126,14 +148,16 @@ impl Decoder {
         Ok(Some(Frame { opcode, is_final, mask, missing }))
     }
 
-    /// Adds the length of a frame to the message. That takes no memory, because a header costs its sender nothing.
+    /// Adds the length of a frame to the message. That takes no memory, because a header costs its
+    /// sender nothing.
     fn announce(&mut self, more: usize) -> Result<(), CloseCode> {
         let (begun, length) = self.message.take().unzip();
         let length = length.unwrap_or(0).saturating_add(more);
         if length > self.bytes_max {
             return Err(CloseCode::Size);
         }
-        let message = begun.unwrap_or_else(|| self.memory.take(0).map(|charge| (Vec::new(), charge)));
+        let message =
+            begun.unwrap_or_else(|| self.memory.take(0).map(|charge| (Vec::new(), charge)));
         self.message = Some((message, length));
         Ok(())
     }
@@ -189,12 +213,15 @@ mod tests {
 
     /// There is memory for 50 bytes, and a message may have 100.
     fn decoded(bytes: &[u8], step: usize) -> Result<Vec<String>, CloseCode> {
-        let (mut decoder, mut all) = (Decoder::new(Share::of(&Memory::new(80, 1)), 100), Vec::new());
+        let (mut decoder, mut all) =
+            (Decoder::new(Share::of(&Memory::new(80, 1)), 100), Vec::new());
         for part in bytes.chunks(step) {
             decoder.feed(part);
             while let Some(received) = decoder.decode()? {
                 all.push(match received {
-                    Received::Message(Ok((bytes, _))) | Received::Ping(bytes) => String::from_utf8(bytes).unwrap(),
+                    Received::Message(Ok((bytes, _))) | Received::Ping(bytes) => {
+                        String::from_utf8(bytes).unwrap()
+                    }
                     Received::Message(Err(error)) => error.kind.to_string(),
                     Received::Pong => "pong".to_owned(),
                 });
@@ -206,10 +233,20 @@ mod tests {
 
     #[test]
     fn fragments_and_pings_are_decoded_wherever_the_bytes_are_split() {
-        let fragmented = [frame(0x01, b"Hello"), frame(0x89, b"ping"), frame(0x00, b""), frame(0x80, b", world")];
-        let bytes = [fragmented.concat(), frame(0x82, &[0; 99]), frame(0x8a, b""), frame(0x81, b"end")].concat();
+        let fragmented = [
+            frame(0x01, b"Hello"),
+            frame(0x89, b"ping"),
+            frame(0x00, b""),
+            frame(0x80, b", world"),
+        ];
+        let bytes =
+            [fragmented.concat(), frame(0x82, &[0; 99]), frame(0x8a, b""), frame(0x81, b"end")]
+                .concat();
         for step in 1..=bytes.len() {
-            assert_eq!(decoded(&bytes, step).unwrap(), ["ping", "Hello, world", "overloaded", "pong", "end"]);
+            assert_eq!(
+                decoded(&bytes, step).unwrap(),
+                ["ping", "Hello, world", "overloaded", "pong", "end"]
+            );
         }
     }
 
@@ -238,7 +275,10 @@ mod tests {
         ] {
             assert_eq!(decoded(&bytes, 1), Err(CloseCode::Protocol), "{bytes:?}");
         }
-        assert_eq!(decoded(&[frame(0x01, &[0; 60]), frame(0x80, &[0; 41])].concat(), 1), Err(CloseCode::Size));
+        assert_eq!(
+            decoded(&[frame(0x01, &[0; 60]), frame(0x80, &[0; 41])].concat(), 1),
+            Err(CloseCode::Size)
+        );
         assert_eq!(decoded(&[&[0x81], &[0xff; 13][..]].concat(), 1), Err(CloseCode::Size));
     }
 }

@@ -1,4 +1,5 @@
-//! Issues challenges and verifies logins. Each call carries its own login, so the node keeps no sessions.
+//! Issues challenges and verifies logins. Each call carries its own login, so the node keeps no
+//! sessions.
 
 use smt_api::backend::Realm;
 use smt_api::error::{ErrorKind, RpcError};
@@ -17,7 +18,8 @@ const VALID_US: u64 = VALID_MS as u64 * 1_000;
 /// How far the clock of another node behind the same name may be ahead.
 const SKEW_US: u64 = 60_000_000;
 
-/// Whether recent logins have valid signatures, by the hash of their bytes. Verifying one takes longer than a cached read.
+/// Whether recent logins have valid signatures, by the hash of their bytes. Verifying one takes
+/// longer than a cached read.
 static SIGNED: LazyLock<Cache<bool>> = LazyLock::new(|| Cache::new(16_384));
 
 pub(super) fn challenge(realm: &Realm) -> LoginChallenge {
@@ -26,10 +28,18 @@ pub(super) fn challenge(realm: &Realm) -> LoginChallenge {
     LoginChallenge { challenge: HexBytes(challenge.to_bytes()), valid_ms: VALID_MS }
 }
 
-/// The address of the key that has signed a login. `names`: the endpoint's configured hosts. `local`: the address that the client has reached.
-pub(super) fn verify(text: &str, realm: &Realm, names: &[String], local: IpAddr) -> Result<Address, RpcError> {
+/// The address of the key that has signed a login. `names`: the endpoint's configured hosts.
+/// `local`: the address that the client has reached.
+pub(super) fn verify(
+    text: &str,
+    realm: &Realm,
+    names: &[String],
+    local: IpAddr,
+) -> Result<Address, RpcError> {
     let bad = |text: String| RpcError::new(ErrorKind::BadLogin, text);
-    let stale = |why| RpcError::new(ErrorKind::LoginExpired, format!("the login {why}: sign a new challenge"));
+    let stale = |why| {
+        RpcError::new(ErrorKind::LoginExpired, format!("the login {why}: sign a new challenge"))
+    };
     let bytes = hex::decode(text).map_err(|_| bad("the login is not hex".to_owned()))?;
     let SignedLogin { login, signature } = SignedLogin::from_bytes(&bytes, MAX_LOGIN_BYTES)
         .map_err(|error| bad(format!("not a signed login: {error}")))?;
@@ -39,10 +49,12 @@ pub(super) fn verify(text: &str, realm: &Realm, names: &[String], local: IpAddr)
     }
     let host = String::from_utf8_lossy(&login.host);
     let is_named = names.iter().any(|name| name.eq_ignore_ascii_case(&host));
-    // An open network has nothing that a relayed login could reveal, so its endpoints need not know their public addresses.
+    // An open network has nothing that a relayed login could reveal, so its endpoints need not know
+    // their public addresses.
     if realm.is_closed && !is_named && !is_own(&host, local) {
         return Err(bad(format!(
-            "the login was signed for the host {host:?}. If that is this endpoint, its operator must add it to allowed_hosts"
+            "the login was signed for the host {host:?}. If that is this endpoint, its operator \
+             must add it to allowed_hosts"
         )));
     }
     // A load balancer may pass the call to another node than the one that has issued the challenge.
@@ -52,16 +64,20 @@ pub(super) fn verify(text: &str, realm: &Realm, names: &[String], local: IpAddr)
     if !(1..=VALID_US + SKEW_US).contains(&expires_us.saturating_sub(realm.time_us)) {
         return Err(stale("has expired, or lasts longer than a challenge"));
     }
-    if !SIGNED.get(blake3::hash(&bytes).as_bytes(), || login.key.verify(login.id().as_bytes(), &signature)) {
+    if !SIGNED.get(blake3::hash(&bytes).as_bytes(), || {
+        login.key.verify(login.id().as_bytes(), &signature)
+    }) {
         return Err(bad("the login's signature is invalid".to_owned()));
     }
     Ok(login.key.address())
 }
 
-/// Whether a client that dials `host` reaches this machine or its own. The `Host` header cannot tell, because a relay chooses it.
+/// Whether a client that dials `host` reaches this machine or its own. The `Host` header cannot
+/// tell, because a relay chooses it.
 fn is_own(host: &str, local: IpAddr) -> bool {
     let ip = host.trim_matches(['[', ']']).parse::<IpAddr>().map(|ip| ip.to_canonical());
-    host == "localhost" || ip.is_ok_and(|ip| ip.is_loopback() || ip.is_unspecified() || ip == local.to_canonical())
+    host == "localhost"
+        || ip.is_ok_and(|ip| ip.is_loopback() || ip.is_unspecified() || ip == local.to_canonical())
 }
 
 #[cfg(test)]
@@ -82,13 +98,15 @@ mod tests {
     };
 
     fn signed(issuer: Realm, host: &str) -> Vec<u8> {
-        let challenge = Challenge::from_bytes(&challenge(&issuer).challenge.0, CHALLENGE_BYTES).unwrap();
+        let challenge =
+            Challenge::from_bytes(&challenge(&issuer).challenge.0, CHALLENGE_BYTES).unwrap();
         let key = SecretKey::from_seed([3; 32]);
         Login::new(challenge, key.public(), host).unwrap().sign(&key).to_bytes()
     }
 
     fn refusal(login: &[u8]) -> Option<ErrorKind> {
-        let verified = verify(&hex::encode(login), &REALM, &["rpc.example".to_owned()], [192, 0, 2, 1].into());
+        let verified =
+            verify(&hex::encode(login), &REALM, &["rpc.example".to_owned()], [192, 0, 2, 1].into());
         verified.err().map(|error| error.kind)
     }
 
@@ -107,7 +125,11 @@ mod tests {
         let at = |time_us| Realm { time_us, ..REALM };
         let (sibling, expired) = (Realm { node: [9; 32], ..REALM }, Some(ErrorKind::LoginExpired));
         for (issuer, host, wanted) in [
-            (Realm { genesis_hash: Digest::ZERO, ..REALM }, "rpc.example", Some(ErrorKind::BadLogin)),
+            (
+                Realm { genesis_hash: Digest::ZERO, ..REALM },
+                "rpc.example",
+                Some(ErrorKind::BadLogin),
+            ),
             (sibling, "localhost", expired),
             (sibling, "rpc.example", None),
             (at(REALM.time_us - VALID_US + 1), "localhost", None),

@@ -1,10 +1,11 @@
-//! Decides which web pages may use the endpoint: those that it serves itself, and configured ones. On development networks also all that come from
-//! this machine.
+//! Decides which web pages may use the endpoint: those that it serves itself, and configured ones.
+//! On development networks also all that come from this machine.
 //!
-//! A browser lets any page send requests to loopback. Two headers reveal such requests, because pages cannot choose
-//! them: `Origin` (in each cross-origin POST and each WebSocket), and `Host` (it has the attacker's host name if that
-//! was re-bound to a local address). Pages of configured origins may call the endpoint and read the answers (CORS).
-//! They cannot use `admin_*` methods, because the token's header is not allowed.
+//! A browser lets any page send requests to loopback. Two headers reveal such requests, because
+//! pages cannot choose them: `Origin` (in each cross-origin POST and each WebSocket), and `Host`
+//! (it has the attacker's host name if that was re-bound to a local address). Pages of configured
+//! origins may call the endpoint and read the answers (CORS). They cannot use `admin_*` methods,
+//! because the token's header is not allowed.
 
 use axum::http::{HeaderMap, HeaderValue, header};
 use std::net::IpAddr;
@@ -21,14 +22,19 @@ pub(crate) const PREFLIGHT: [(header::HeaderName, HeaderValue); 3] = [
     (header::ACCESS_CONTROL_MAX_AGE, HeaderValue::from_static("600")),
 ];
 
-/// What the origin `*` opens to all pages. A visitor's browser may reach paths that a proxy hides from the world, such as `/metrics`.
+/// What the origin `*` opens to all pages. A visitor's browser may reach paths that a proxy hides
+/// from the world, such as `/metrics`.
 const PUBLIC_PATHS: [&str; 3] = ["/", "/ws", "/openrpc.json"];
 
 /// Checks `Host` and `Origin`. Returns the origin if a web page calls.
 ///
 /// # Errors
 /// `forbidden`, with the header and its value.
-pub fn check(headers: &HeaderMap, path: &str, config: &RpcConfig) -> Result<Option<HeaderValue>, RpcError> {
+pub fn check(
+    headers: &HeaderMap,
+    path: &str,
+    config: &RpcConfig,
+) -> Result<Option<HeaderValue>, RpcError> {
     let mut hosts = headers.get_all(header::HOST).iter();
     let host = hosts.next().map(|value| value.to_str().unwrap_or("(not text)"));
     match host {
@@ -43,7 +49,8 @@ pub fn check(headers: &HeaderMap, path: &str, config: &RpcConfig) -> Result<Opti
             return Err(RpcError::new(
                 ErrorKind::Forbidden,
                 format!(
-                    "Host {name:.100?} is not served here: use an IP address or localhost, or add {name:.100?} to allowed_hosts"
+                    "Host {name:.100?} is not served here: use an IP address or localhost, or add \
+                     {name:.100?} to allowed_hosts"
                 ),
             ));
         }
@@ -51,14 +58,21 @@ pub fn check(headers: &HeaderMap, path: &str, config: &RpcConfig) -> Result<Opti
     }
     for value in headers.get_all(header::ORIGIN) {
         let origin = value.to_str().unwrap_or("(not text)");
-        let is_listed = config.allowed_origins.iter().any(|allowed| allowed.eq_ignore_ascii_case(origin));
-        let is_own = host.is_some_and(|host| place(origin).is_some_and(|place| place.eq_ignore_ascii_case(host)));
+        let is_listed =
+            config.allowed_origins.iter().any(|allowed| allowed.eq_ignore_ascii_case(origin));
+        let is_own = host.is_some_and(|host| {
+            place(origin).is_some_and(|place| place.eq_ignore_ascii_case(host))
+        });
         let is_near = config.local_pages && is_local(origin);
-        let is_public = PUBLIC_PATHS.contains(&path) && config.allowed_origins.iter().any(|allowed| allowed == "*");
+        let is_public = PUBLIC_PATHS.contains(&path)
+            && config.allowed_origins.iter().any(|allowed| allowed == "*");
         if !(is_listed || is_public || is_own || is_near) {
             return Err(RpcError::new(
                 ErrorKind::Forbidden,
-                format!("Origin {origin:.100?} may not use this endpoint: add {origin:.100?} to allowed_origins"),
+                format!(
+                    "Origin {origin:.100?} may not use this endpoint: add {origin:.100?} to \
+                     allowed_origins"
+                ),
             ));
         }
     }
@@ -70,11 +84,13 @@ fn place(origin: &str) -> Option<&str> {
     origin.strip_prefix("http://").or_else(|| origin.strip_prefix("https://"))
 }
 
-/// Whether a page comes from this machine. Browsers resolve every name below `localhost` to loopback (RFC 6761), and `object dev` gives one
-/// to each object.
+/// Whether a page comes from this machine. Browsers resolve every name below `localhost` to
+/// loopback (RFC 6761), and `object dev` gives one to each object.
 fn is_local(origin: &str) -> bool {
     let name = place(origin).map(|place| without_port(place).to_ascii_lowercase());
-    name.is_some_and(|name| name.ends_with(".localhost") || ["localhost", "127.0.0.1", "[::1]"].contains(&&*name))
+    name.is_some_and(|name| {
+        name.ends_with(".localhost") || ["localhost", "127.0.0.1", "[::1]"].contains(&&*name)
+    })
 }
 
 /// IP addresses are always accepted, since they cannot be re-bound. Names must be known.
@@ -94,10 +110,26 @@ mod tests {
     #[test]
     fn names_must_be_known_addresses_pass() {
         let allowed = ["node.example".to_owned()];
-        for good in ["localhost", "LOCALHOST:1", "127.0.0.1:80", "[::1]:80", "[::1]", "10.0.0.1", "node.example:443"] {
+        for good in [
+            "localhost",
+            "LOCALHOST:1",
+            "127.0.0.1:80",
+            "[::1]:80",
+            "[::1]",
+            "10.0.0.1",
+            "node.example:443",
+        ] {
             assert!(host_allowed(good, &allowed), "{good}");
         }
-        for bad in ["", ":80", "evil.example", "evil.example:80", "127.0.0.1.evil.example", "localhost.evil", "1:2:3"] {
+        for bad in [
+            "",
+            ":80",
+            "evil.example",
+            "evil.example:80",
+            "127.0.0.1.evil.example",
+            "localhost.evil",
+            "1:2:3",
+        ] {
             assert!(!host_allowed(bad, &allowed), "{bad}");
         }
     }
@@ -105,13 +137,22 @@ mod tests {
     #[test]
     fn own_pages_may_call_and_local_ones_if_that_is_set() {
         let call = |host: &str, origin: &str, local_pages| {
-            let (host, origin) = (HeaderValue::from_str(host).unwrap(), HeaderValue::from_str(origin).unwrap());
+            let (host, origin) =
+                (HeaderValue::from_str(host).unwrap(), HeaderValue::from_str(origin).unwrap());
             let headers = HeaderMap::from_iter([(header::HOST, host), (header::ORIGIN, origin)]);
             check(&headers, "/", &RpcConfig { local_pages, ..RpcConfig::default() }).is_ok()
         };
-        assert!(call("10.0.0.1:9100", "http://10.0.0.1:9100", false) && call("localhost", "https://localhost", false));
-        for other in ["http://10.0.0.1:9101", "http://10.0.0.1", "null", "http://localhost:5173", "ftp://10.0.0.1:9100"]
-        {
+        assert!(
+            call("10.0.0.1:9100", "http://10.0.0.1:9100", false)
+                && call("localhost", "https://localhost", false)
+        );
+        for other in [
+            "http://10.0.0.1:9101",
+            "http://10.0.0.1",
+            "null",
+            "http://localhost:5173",
+            "ftp://10.0.0.1:9100",
+        ] {
             assert!(!call("10.0.0.1:9100", other, false), "{other}");
         }
         // A name that was re-bound to a local address.
@@ -135,7 +176,9 @@ mod tests {
         let config = RpcConfig { allowed_origins: vec!["*".to_owned()], ..RpcConfig::default() };
         let call = |host, path| {
             let headers = [(header::HOST, host), (header::ORIGIN, "https://any.example")];
-            let headers = HeaderMap::from_iter(headers.map(|(name, value)| (name, HeaderValue::from_static(value))));
+            let headers = HeaderMap::from_iter(
+                headers.map(|(name, value)| (name, HeaderValue::from_static(value))),
+            );
             check(&headers, path, &config).is_ok()
         };
         assert!(call("10.0.0.1", "/") && call("10.0.0.1", "/ws"));
@@ -144,7 +187,8 @@ mod tests {
 
     #[test]
     fn only_values_that_a_browser_sends_are_taken() {
-        for good in ["https://a.example", "http://localhost:8080", "null", "chrome-extension://abc"] {
+        for good in ["https://a.example", "http://localhost:8080", "null", "chrome-extension://abc"]
+        {
             assert!(is_origin(good), "{good}");
         }
         for bad in [

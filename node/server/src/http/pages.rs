@@ -1,6 +1,7 @@
 //! The explorer, which every node serves at `GET /`. It uses the same API as all other clients.
 //!
-//! Its sources are in `node/explorer`, and `npm run build` there builds the files that are embedded here.
+//! Its sources are in `node/explorer`, and `npm run build` there builds the files that are embedded
+//! here.
 
 use axum::body::Body;
 use axum::http::{HeaderMap, HeaderValue, Response, StatusCode, header};
@@ -10,9 +11,11 @@ use smt_types::Digest;
 use std::io::Read as _;
 use std::sync::OnceLock;
 
-/// The page runs what comes from its own server and nothing else, but may call any endpoint. The light client needs WebAssembly.
-const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; font-src data:; img-src data:; \
-                      connect-src 'self' http: https: ws: wss:; base-uri 'none'; form-action 'none'";
+/// The page runs what comes from its own server and nothing else, but may call any endpoint. The
+/// light client needs WebAssembly.
+const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; \
+                      font-src data:; img-src data:; connect-src 'self' http: https: ws: wss:; \
+                      base-uri 'none'; form-action 'none'";
 
 /// The name of the page itself.
 pub const INDEX: &str = "index.html";
@@ -50,15 +53,24 @@ pub static FILES: [File; 6] = [
     embed!("smt-client.js", "text/javascript", "../../sdk/typescript/dist/smt-client.js"),
 ];
 
-/// The page for another server than a node: with its policy, its endpoint, and the genesis hash that it verifies against. A node must not
-/// name that hash, because it is the one that is checked. With `object`, the page is the workbench of `object dev`.
+/// The page for another server than a node: with its policy, its endpoint, and the genesis hash
+/// that it verifies against. A node must not name that hash, because it is the one that is checked.
+/// With `object`, the page is the workbench of `object dev`.
 #[must_use]
-pub fn standalone_page(endpoint: Option<&str>, genesis: Option<Digest>, object: Option<&str>) -> String {
+pub fn standalone_page(
+    endpoint: Option<&str>,
+    genesis: Option<Digest>,
+    object: Option<&str>,
+) -> String {
     let mut tags = format!("<meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">\n");
     let genesis = genesis.map(|hash| hash.to_hex());
-    for (name, content) in [("smt-endpoint", endpoint), ("smt-genesis", genesis.as_deref()), ("smt-object", object)] {
+    for (name, content) in
+        [("smt-endpoint", endpoint), ("smt-genesis", genesis.as_deref()), ("smt-object", object)]
+    {
         let content = content.map(|text| text.replace('&', "&amp;").replace('"', "&quot;"));
-        tags.extend(content.map(|content| format!("<meta name=\"{name}\" content=\"{content}\">\n")));
+        tags.extend(
+            content.map(|content| format!("<meta name=\"{name}\" content=\"{content}\">\n")),
+        );
     }
     let page = find(INDEX).map(|file| String::from_utf8_lossy(file.bytes)).unwrap_or_default();
     page.replacen("<title>", &(tags + "<title>"), 1)
@@ -66,7 +78,8 @@ pub fn standalone_page(endpoint: Option<&str>, genesis: Option<Digest>, object: 
 
 /// The file at a path, if there is one. A browser that has it already gets only its name.
 pub fn file(path: &str, request: &HeaderMap) -> Option<Response<Body>> {
-    let file = find(if matches!(path, "/" | "/object.html") { INDEX } else { path.strip_prefix('/')? })?;
+    let file =
+        find(if matches!(path, "/" | "/object.html") { INDEX } else { path.strip_prefix('/')? })?;
     let (tag, compressed) = file.prepared.get_or_init(|| prepare(file.bytes));
     let mut response = Response::builder()
         // The tag is weak, because both encodings share it.
@@ -80,9 +93,14 @@ pub fn file(path: &str, request: &HeaderMap) -> Option<Response<Body>> {
         // A new version of the node has a new page, so browsers ask each time.
         .header(header::CACHE_CONTROL, "no-cache");
     let mut bytes = file.bytes;
-    if request.get(header::IF_NONE_MATCH).is_some_and(|known| known.as_bytes().ends_with(tag.as_bytes())) {
+    if request
+        .get(header::IF_NONE_MATCH)
+        .is_some_and(|known| known.as_bytes().ends_with(tag.as_bytes()))
+    {
         (response, bytes) = (response.status(StatusCode::NOT_MODIFIED), &[]);
-    } else if request.get_all(header::ACCEPT_ENCODING).iter().any(accepts_gzip) && !is_plain_node_fetch(request) {
+    } else if request.get_all(header::ACCEPT_ENCODING).iter().any(accepts_gzip)
+        && !is_plain_node_fetch(request)
+    {
         (response, bytes) = (response.header(header::CONTENT_ENCODING, "gzip"), compressed);
     }
     response.body(Body::from(bytes)).ok()
@@ -94,14 +112,18 @@ fn find(name: &str) -> Option<&'static File> {
 
 fn prepare(bytes: &[u8]) -> (String, Vec<u8>) {
     let mut compressed = Vec::new();
-    GzEncoder::new(bytes, Compression::default()).read_to_end(&mut compressed).expect("memory can be read");
+    GzEncoder::new(bytes, Compression::default())
+        .read_to_end(&mut compressed)
+        .expect("memory can be read");
     (format!("\"{}\"", blake3::hash(bytes).to_hex()), compressed)
 }
 
-/// Whether `fetch` of Node.js asks for gzip without its caller's knowledge. It decompresses the body but keeps `Content-Encoding` and
-/// `Content-Length`, so a proxy that passes its response on would send a file that no browser can read.
+/// Whether `fetch` of Node.js asks for gzip without its caller's knowledge. It decompresses the
+/// body but keeps `Content-Encoding` and `Content-Length`, so a proxy that passes its response on
+/// would send a file that no browser can read.
 fn is_plain_node_fetch(request: &HeaderMap) -> bool {
-    let has = |name: header::HeaderName, value: &str| request.get(name).is_some_and(|sent| sent == value);
+    let has =
+        |name: header::HeaderName, value: &str| request.get(name).is_some_and(|sent| sent == value);
     has(header::USER_AGENT, "node") && has(header::ACCEPT_ENCODING, "gzip, deflate")
 }
 
@@ -118,7 +140,8 @@ mod tests {
     use super::*;
 
     fn get(name: &str, encodings: &'static str) -> Response<Body> {
-        let request = HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static(encodings))]);
+        let request =
+            HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static(encodings))]);
         file(&format!("/{name}"), &request).unwrap()
     }
 
@@ -126,19 +149,30 @@ mod tests {
     async fn all_files_together_are_sent_in_600_kb() {
         let mut lengths = Vec::new();
         for file in FILES.iter() {
-            let sent = axum::body::to_bytes(get(file.name, "gzip, br").into_body(), usize::MAX).await.unwrap();
+            let sent = axum::body::to_bytes(get(file.name, "gzip, br").into_body(), usize::MAX)
+                .await
+                .unwrap();
             let mut bytes = Vec::new();
             flate2::read::GzDecoder::new(&*sent).read_to_end(&mut bytes).unwrap();
             assert!(bytes == file.bytes, "{}", file.name);
             lengths.push(sent.len());
         }
-        assert!(find("explorer.js").is_some() && lengths.iter().sum::<usize>() <= 600_000, "{lengths:?}");
+        assert!(
+            find("explorer.js").is_some() && lengths.iter().sum::<usize>() <= 600_000,
+            "{lengths:?}"
+        );
     }
 
     #[test]
     fn only_clients_that_accept_gzip_get_it() {
-        for (encodings, wanted) in [("br, GZIP; q=0.5", true), ("gzip;q=0", false), ("br", false), ("", false)] {
-            assert_eq!(get(INDEX, encodings).headers().contains_key(header::CONTENT_ENCODING), wanted, "{encodings}");
+        for (encodings, wanted) in
+            [("br, GZIP; q=0.5", true), ("gzip;q=0", false), ("br", false), ("", false)]
+        {
+            assert_eq!(
+                get(INDEX, encodings).headers().contains_key(header::CONTENT_ENCODING),
+                wanted,
+                "{encodings}"
+            );
         }
     }
 
@@ -149,13 +183,19 @@ mod tests {
                 (header::USER_AGENT, HeaderValue::from_static("node")),
                 (header::ACCEPT_ENCODING, HeaderValue::from_static(encodings)),
             ]);
-            assert_eq!(file("/", &request).unwrap().headers().contains_key(header::CONTENT_ENCODING), wanted);
+            assert_eq!(
+                file("/", &request).unwrap().headers().contains_key(header::CONTENT_ENCODING),
+                wanted
+            );
         }
     }
 
     #[test]
     fn an_endpoint_cannot_leave_its_attribute() {
         let page = standalone_page(Some("https://a/\"><b>&"), None, None);
-        assert!(page.contains(r#"content="https://a/&quot;><b>&amp;">"#) && !page.contains("name=\"smt-genesis\""));
+        assert!(
+            page.contains(r#"content="https://a/&quot;><b>&amp;">"#)
+                && !page.contains("name=\"smt-genesis\"")
+        );
     }
 }

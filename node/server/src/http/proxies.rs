@@ -25,17 +25,25 @@ impl Networks {
     }
 }
 
-/// The client of a request from a proxy. Each proxy appends the address of its caller, so the last address that is no proxy is the
-/// client's. The client may have invented everything before it. Without the header, the caller is itself the client.
+/// The client of a request from a proxy. Each proxy appends the address of its caller, so the last
+/// address that is no proxy is the client's. The client may have invented everything before it.
+/// Without the header, the caller is itself the client.
 ///
 /// Returns `None` if the proxy has forwarded the request, but does not name its client.
 pub(crate) fn client(proxies: &Networks, caller: IpAddr, headers: &HeaderMap) -> Option<IpAddr> {
-    let lines: Vec<&str> =
-        headers.get_all(FORWARDED_FOR).iter().map(|line| line.to_str().unwrap_or_default()).collect();
+    let lines: Vec<&str> = headers
+        .get_all(FORWARDED_FOR)
+        .iter()
+        .map(|line| line.to_str().unwrap_or_default())
+        .collect();
     if lines.is_empty() {
         return Some(caller);
     }
-    let named = lines.iter().flat_map(|line| line.split(',')).rev().map(|text| text.trim().parse::<IpAddr>());
+    let named = lines
+        .iter()
+        .flat_map(|line| line.split(','))
+        .rev()
+        .map(|text| text.trim().parse::<IpAddr>());
     // Stop at an unreadable address: earlier ones may be invented.
     named.map_while(Result::ok).map(|ip| ip.to_canonical()).find(|ip| !proxies.has(*ip))
 }
@@ -52,9 +60,12 @@ mod tests {
             for line in lines {
                 headers.append(FORWARDED_FOR, line.parse().unwrap());
             }
-            client(&proxies, peer.parse().unwrap(), &headers).map_or("unknown".to_owned(), |ip| ip.to_string())
+            client(&proxies, peer.parse().unwrap(), &headers)
+                .map_or("unknown".to_owned(), |ip| ip.to_string())
         };
-        assert!(!proxies.has([192, 0, 2, 9].into()) && proxies.has("::ffff:127.0.0.1".parse().unwrap()));
+        assert!(
+            !proxies.has([192, 0, 2, 9].into()) && proxies.has("::ffff:127.0.0.1".parse().unwrap())
+        );
         assert_eq!(of("127.0.0.1", &["192.0.2.1"]), "192.0.2.1");
         assert_eq!(of("127.0.0.1", &["192.0.2.66, 192.0.2.1", "10.1.1.1"]), "192.0.2.1");
         assert_eq!(of("127.0.0.1", &["192.0.2.66, unknown, 10.1.1.1"]), "unknown");

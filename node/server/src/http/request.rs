@@ -1,5 +1,6 @@
-//! Decodes the calls of a request. Parameters stay JSON text until their method and thereby their type is known, so the
-//! bytes of a thousand payments are copied only once. Nothing is decoded into a tree, which could take a hundred times the memory of its text.
+//! Decodes the calls of a request. Parameters stay JSON text until their method and thereby their
+//! type is known, so the bytes of a thousand payments are copied only once. Nothing is decoded into
+//! a tree, which could take a hundred times the memory of its text.
 
 use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};

@@ -37,8 +37,8 @@ use tokio::task::AbortHandle;
 use tokio_tungstenite::tungstenite::handshake::server::create_response_with_body;
 use tokio_util::sync::CancellationToken;
 
-/// Number of connections beyond the limits that still get an answer: the health checks, or an error with the limit. The
-/// newest replaces the oldest.
+/// Number of connections beyond the limits that still get an answer: the health checks, or an error
+/// with the limit. The newest replaces the oldest.
 const LATE_MAX: usize = 32;
 /// Time limit for such a connection.
 const LATE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -50,10 +50,11 @@ const SCRAPE_COST: u32 = 5;
 
 /// Cost of a file of the page, in units of the rate limit.
 const PAGE_COST: u32 = 5;
-/// Maximum length of a request's head in bytes. Every connection may hold so much without being charged.
+/// Maximum length of a request's head in bytes. Every connection may hold so much without being
+/// charged.
 const HEAD_BYTES_MAX: usize = 16 << 10;
-/// A body up to this many times the limit is read and discarded, so that the client gets the error instead of a reset
-/// connection.
+/// A body up to this many times the limit is read and discarded, so that the client gets the error
+/// instead of a reset connection.
 const DRAIN_FACTOR: usize = 16;
 
 /// Why an endpoint cannot open its port.
@@ -158,8 +159,8 @@ impl Server {
         self.addr
     }
 
-    /// Stops accepting connections, lets running calls finish, notifies subscribers, and disconnects the rest at
-    /// `deadline`. Returns `true` if nothing had to be interrupted.
+    /// Stops accepting connections, lets running calls finish, notifies subscribers, and
+    /// disconnects the rest at `deadline`. Returns `true` if nothing had to be interrupted.
     pub async fn shutdown(mut self, deadline: Duration) -> bool {
         self.stop.cancel();
         // Nothing is ever sent: the channel closes when the last connection has ended.
@@ -211,19 +212,25 @@ impl Drop for Peer {
     }
 }
 
-async fn accept(listener: tokio::net::TcpListener, shared: Arc<Shared>, alive: mpsc::Sender<Infallible>) {
+async fn accept(
+    listener: tokio::net::TcpListener,
+    shared: Arc<Shared>,
+    alive: mpsc::Sender<Infallible>,
+) {
     let mut late: VecDeque<AbortHandle> = VecDeque::new();
     loop {
         let (stream, peer) = tokio::select! {
             () = shared.stop.cancelled() => {
-                // `Server::shutdown` returns when `alive` is dropped. The port must be closed by then.
+                // `Server::shutdown` returns when `alive` is dropped. The port must be closed by
+                // then.
                 drop(listener);
                 return;
             }
             accepted = listener.accept() => match accepted {
                 Ok(accepted) => accepted,
                 Err(error) => {
-                    // Too many open files, or a connection that ended while waiting. The endpoint continues.
+                    // Too many open files, or a connection that ended while waiting. The endpoint
+                    // continues.
                     tracing::warn!(%error, "cannot accept a JSON-RPC connection");
                     tokio::time::sleep(Duration::from_millis(50)).await;
                     continue;
@@ -233,15 +240,30 @@ async fn accept(listener: tokio::net::TcpListener, shared: Arc<Shared>, alive: m
         let (ip, evicted) = (peer.ip().to_canonical(), CancellationToken::new());
         let (clients, is_proxy) = (&shared.dispatcher.clients, shared.proxies.has(ip));
         let memory = Share::of(&clients.memory);
-        let client = clients.client(ip, (ip.is_loopback() || shared.exempt.has(ip)) && !is_proxy, &memory);
+        let client =
+            clients.client(ip, (ip.is_loopback() || shared.exempt.has(ip)) && !is_proxy, &memory);
         // The time of a proxy's connection is charged by request, to the client that each names.
         let payer = if is_proxy { Payer::Node } else { client.paying(Budget::Connections) };
         match payer.run(|| shared.admit((!is_proxy).then_some(ip), &evicted)) {
             Ok(_place) => {
-                let local = stream.local_addr().map_or(Ipv4Addr::LOCALHOST.into(), |addr| addr.ip());
+                let local =
+                    stream.local_addr().map_or(Ipv4Addr::LOCALHOST.into(), |addr| addr.ip());
                 let (shared, _alive) = (shared.clone(), alive.clone());
-                let peer = Peer { shared, client, is_proxy, local, memory, evicted: evicted.clone(), _place, _alive };
-                tokio::spawn(evicted.run_until_cancelled_owned(Box::pin(connection(stream, Arc::new(peer), payer))));
+                let peer = Peer {
+                    shared,
+                    client,
+                    is_proxy,
+                    local,
+                    memory,
+                    evicted: evicted.clone(),
+                    _place,
+                    _alive,
+                };
+                tokio::spawn(evicted.run_until_cancelled_owned(Box::pin(connection(
+                    stream,
+                    Arc::new(peer),
+                    payer,
+                ))));
             }
             Err(error) => {
                 if late.len() >= LATE_MAX
@@ -249,21 +271,32 @@ async fn accept(listener: tokio::net::TcpListener, shared: Arc<Shared>, alive: m
                 {
                     oldest.abort();
                 }
-                late.push_back(tokio::spawn(answer_excess(stream, shared.clone(), payer, error)).abort_handle());
+                late.push_back(
+                    tokio::spawn(answer_excess(stream, shared.clone(), payer, error))
+                        .abort_handle(),
+                );
             }
         }
     }
 }
 
 impl Shared {
-    /// Admits a connection of a client, or of a proxy. If the endpoint is full, it closes one of the network that has most.
-    fn admit(&self, client: Option<IpAddr>, evicted: &CancellationToken) -> Result<Option<Place>, RpcError> {
+    /// Admits a connection of a client, or of a proxy. If the endpoint is full, it closes one of
+    /// the network that has most.
+    fn admit(
+        &self,
+        client: Option<IpAddr>,
+        evicted: &CancellationToken,
+    ) -> Result<Option<Place>, RpcError> {
         let place = client.map(|ip| self.place_for(ip, evicted)).transpose()?;
         let max = self.dispatcher.config.connections_max;
         if self.open.load(Ordering::Relaxed) >= max && !self.places.evict_for(client) {
             self.dispatcher.traffic.failed(ErrorKind::TooManyConnections);
-            return Err(RpcError::new(ErrorKind::TooManyConnections, format!("all {max} connections are in use"))
-                .with("max", max));
+            return Err(RpcError::new(
+                ErrorKind::TooManyConnections,
+                format!("all {max} connections are in use"),
+            )
+            .with("max", max));
         }
         self.open.fetch_add(1, Ordering::Relaxed);
         Ok(place)
@@ -273,8 +306,10 @@ impl Shared {
         self.places.enter(ip, evicted.clone()).map_err(|(network, max)| {
             self.dispatcher.traffic.failed(ErrorKind::TooManyConnections);
             let name = network_name(network);
-            let text =
-                format!("{name} already has {max} connections, the maximum per address (connections_per_address_max)");
+            let text = format!(
+                "{name} already has {max} connections, the maximum per address \
+                 (connections_per_address_max)"
+            );
             RpcError::new(ErrorKind::TooManyConnections, text).with("max", max)
         })
     }
@@ -297,7 +332,9 @@ async fn answer_excess(stream: TcpStream, shared: Arc<Shared>, payer: Payer, err
             "/readyz" if reads(&request) => ready(&shared),
             _ => error_response(StatusCode::SERVICE_UNAVAILABLE, &error),
         };
-        response.headers_mut().insert(header::CONNECTION, header::HeaderValue::from_static("close"));
+        response
+            .headers_mut()
+            .insert(header::CONNECTION, header::HeaderValue::from_static("close"));
         async { Ok::<_, Infallible>(response) }
     });
     let connection = http(30_000).keep_alive(false).serve_connection(TokioIo::new(stream), service);
@@ -315,7 +352,9 @@ async fn connection(stream: TcpStream, peer: Arc<Peer>, payer: Payer) {
     });
     let (shared, config) = (&peer.shared, &peer.shared.dispatcher.config);
     let stream = StallLimit::new(stream, Duration::from_millis(u64::from(config.write_timeout_ms)));
-    let connection = http(config.header_timeout_ms).serve_connection(TokioIo::new(stream), service).with_upgrades();
+    let connection = http(config.header_timeout_ms)
+        .serve_connection(TokioIo::new(stream), service)
+        .with_upgrades();
     let mut connection = pin!(connection);
     let ended = tokio::select! {
         ended = payer.meter(connection.as_mut()) => ended,
@@ -332,25 +371,40 @@ async fn connection(stream: TcpStream, peer: Arc<Peer>, payer: Payer) {
     }
 }
 
-/// Finds the client of a request, and handles the request. One that a proxy has passed on counts as a connection of its client while it runs.
+/// Finds the client of a request, and handles the request. One that a proxy has passed on counts as
+/// a connection of its client while it runs.
 async fn identify(request: Request<Incoming>, peer: &Arc<Peer>) -> Response<Body> {
     if !peer.is_proxy {
         return handle(request, peer, peer.client.clone(), None).await;
     }
-    // An unknown client counts as the proxy, but is never exempt, because the proxy may be in an exempt network.
+    // An unknown client counts as the proxy, but is never exempt, because the proxy may be in an
+    // exempt network.
     let known = proxies::client(&peer.shared.proxies, peer.client.ip, request.headers());
-    let (ip, is_free) = (known.unwrap_or(peer.client.ip), known.is_some_and(|ip| peer.shared.exempt.has(ip)));
+    let (ip, is_free) =
+        (known.unwrap_or(peer.client.ip), known.is_some_and(|ip| peer.shared.exempt.has(ip)));
     let client = peer.shared.dispatcher.clients.client(ip, is_free, &peer.memory);
     match peer.shared.place_for(ip, &peer.evicted) {
         Ok(place) => {
-            client.paying(Budget::Connections).meter(Box::pin(handle(request, peer, client, Some(place)))).await
+            client
+                .paying(Budget::Connections)
+                .meter(Box::pin(handle(request, peer, client, Some(place))))
+                .await
         }
         Err(error) => error_response(StatusCode::SERVICE_UNAVAILABLE, &error),
     }
 }
 
-async fn handle(request: Request<Incoming>, peer: &Arc<Peer>, client: Client, place: Option<Place>) -> Response<Body> {
-    let origin = match origin::check(request.headers(), request.uri().path(), &peer.shared.dispatcher.config) {
+async fn handle(
+    request: Request<Incoming>,
+    peer: &Arc<Peer>,
+    client: Client,
+    place: Option<Place>,
+) -> Response<Body> {
+    let origin = match origin::check(
+        request.headers(),
+        request.uri().path(),
+        &peer.shared.dispatcher.config,
+    ) {
         Ok(origin) => origin,
         Err(error) => return error_response(StatusCode::FORBIDDEN, &error),
     };
@@ -368,26 +422,40 @@ async fn handle(request: Request<Incoming>, peer: &Arc<Peer>, client: Client, pl
     response
 }
 
-async fn route(request: Request<Incoming>, peer: &Arc<Peer>, client: Client, place: Option<Place>) -> Response<Body> {
+async fn route(
+    request: Request<Incoming>,
+    peer: &Arc<Peer>,
+    client: Client,
+    place: Option<Place>,
+) -> Response<Body> {
     let shared = &*peer.shared;
     let path = request.uri().path().to_owned();
     let get = reads(&request);
     match path.as_str() {
         "/" if request.method() == Method::POST => call(request, &client, peer).await,
-        "/" | "/ws" if request.method() == Method::GET && request.headers().contains_key(header::UPGRADE) => {
+        "/" | "/ws"
+            if request.method() == Method::GET
+                && request.headers().contains_key(header::UPGRADE) =>
+        {
             upgrade(request, peer.clone(), client, place)
         }
         "/livez" if get => live(shared),
         "/readyz" if get => ready(shared),
         "/metrics" if get => measured(&client, shared).await,
         "/openrpc.json" if get => json_response(StatusCode::OK, openrpc::text()),
-        _ if get && let Some(file) = pages::file(&path, request.headers()) => match client.pay(PAGE_COST) {
-            Ok(()) => file,
-            Err(error) => error_response(StatusCode::TOO_MANY_REQUESTS, &error),
-        },
+        _ if get && let Some(file) = pages::file(&path, request.headers()) => {
+            match client.pay(PAGE_COST) {
+                Ok(()) => file,
+                Err(error) => error_response(StatusCode::TOO_MANY_REQUESTS, &error),
+            }
+        }
         "/" | "/ws" | "/livez" | "/readyz" | "/metrics" | "/openrpc.json" => {
-            let text = format!("{} {path} is not supported: send calls with POST /", request.method());
-            error_response(StatusCode::METHOD_NOT_ALLOWED, &RpcError::new(ErrorKind::InvalidRequest, text))
+            let text =
+                format!("{} {path} is not supported: send calls with POST /", request.method());
+            error_response(
+                StatusCode::METHOD_NOT_ALLOWED,
+                &RpcError::new(ErrorKind::InvalidRequest, text),
+            )
         }
         _ => {
             let text = format!("there is no path {path:.80?}: send calls with POST /");
@@ -396,7 +464,8 @@ async fn route(request: Request<Incoming>, peer: &Arc<Peer>, client: Client, pla
     }
 }
 
-/// Whether a request is GET or HEAD. Both get the same response, and hyper leaves out the body for HEAD.
+/// Whether a request is GET or HEAD. Both get the same response, and hyper leaves out the body for
+/// HEAD.
 fn reads(request: &Request<Incoming>) -> bool {
     matches!(*request.method(), Method::GET | Method::HEAD)
 }
@@ -413,7 +482,8 @@ fn ready(shared: &Shared) -> Response<Body> {
     let status = if ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     json_response(
         status,
-        json!({ "ready": ready, "readiness": health.readiness, "reasons": health.reasons }).to_string(),
+        json!({ "ready": ready, "readiness": health.readiness, "reasons": health.reasons })
+            .to_string(),
     )
 }
 
@@ -424,13 +494,18 @@ async fn measured(client: &Client, shared: &Shared) -> Response<Body> {
     }
     let text = shared.dispatcher.metrics(shared.open.load(Ordering::Relaxed)).await;
     let mut response = json_response(StatusCode::OK, text);
-    response.headers_mut().insert(header::CONTENT_TYPE, header::HeaderValue::from_static(METRICS_TYPE));
+    response
+        .headers_mut()
+        .insert(header::CONTENT_TYPE, header::HeaderValue::from_static(METRICS_TYPE));
     response
 }
 
 async fn call(request: Request<Incoming>, client: &Client, peer: &Peer) -> Response<Body> {
     let (shared, config) = (&peer.shared, &peer.shared.dispatcher.config);
-    let admin = shared.admin.as_ref().is_some_and(|admin| token(request.headers()).is_some_and(|t| admin.is_token(t)));
+    let admin = shared
+        .admin
+        .as_ref()
+        .is_some_and(|admin| token(request.headers()).is_some_and(|t| admin.is_token(t)));
     // The announced length, or the maximum.
     let length = request.body().size_hint().upper().and_then(|length| usize::try_from(length).ok());
     let expected = length.unwrap_or(usize::MAX).min(config.request_bytes_max);
@@ -439,20 +514,26 @@ async fn call(request: Request<Incoming>, client: &Client, peer: &Peer) -> Respo
         Err(error) => return error_response(StatusCode::SERVICE_UNAVAILABLE, &error),
     };
     let limit = Duration::from_millis(u64::from(config.body_timeout_ms));
-    let body = match tokio::time::timeout(limit, read_body(request, expected, config.request_bytes_max)).await {
-        Ok(Ok(body)) => body,
-        Ok(Err(error)) => {
-            let status = match error.kind {
-                ErrorKind::BodyTooLarge => StatusCode::PAYLOAD_TOO_LARGE,
-                _ => StatusCode::BAD_REQUEST,
-            };
-            return error_response(status, &error);
-        }
-        Err(_elapsed) => {
-            let text = format!("the body did not arrive within {} ms", limit.as_millis());
-            return error_response(StatusCode::REQUEST_TIMEOUT, &RpcError::new(ErrorKind::Timeout, text));
-        }
-    };
+    let body =
+        match tokio::time::timeout(limit, read_body(request, expected, config.request_bytes_max))
+            .await
+        {
+            Ok(Ok(body)) => body,
+            Ok(Err(error)) => {
+                let status = match error.kind {
+                    ErrorKind::BodyTooLarge => StatusCode::PAYLOAD_TOO_LARGE,
+                    _ => StatusCode::BAD_REQUEST,
+                };
+                return error_response(status, &error);
+            }
+            Err(_elapsed) => {
+                let text = format!("the body did not arrive within {} ms", limit.as_millis());
+                return error_response(
+                    StatusCode::REQUEST_TIMEOUT,
+                    &RpcError::new(ErrorKind::Timeout, text),
+                );
+            }
+        };
     charge.shrink(body.len());
     let caller = Caller { client, subscriptions: None, wills: None, local: peer.local, admin };
     match shared.dispatcher.process(body, charge, caller).await.reply {
@@ -472,13 +553,18 @@ fn token(headers: &HeaderMap) -> Option<&[u8]> {
 }
 
 /// Reads at most `max` bytes. Reads and discards some more if the body is longer.
-async fn read_body(request: Request<Incoming>, expected: usize, max: usize) -> Result<Vec<u8>, RpcError> {
+async fn read_body(
+    request: Request<Incoming>,
+    expected: usize,
+    max: usize,
+) -> Result<Vec<u8>, RpcError> {
     let mut chunks = Body::new(request.into_body()).into_data_stream();
     // Reserve the announced length: a growing buffer takes twice its length.
     let (mut body, mut length) = (Vec::with_capacity(expected.min(max)), 0usize);
     while let Some(chunk) = chunks.next().await {
-        let chunk = chunk
-            .map_err(|error| RpcError::new(ErrorKind::InvalidRequest, format!("the body is incomplete: {error}")))?;
+        let chunk = chunk.map_err(|error| {
+            RpcError::new(ErrorKind::InvalidRequest, format!("the body is incomplete: {error}"))
+        })?;
         length = length.saturating_add(chunk.len());
         if length <= max {
             body.extend_from_slice(&chunk);
@@ -489,12 +575,20 @@ async fn read_body(request: Request<Incoming>, expected: usize, max: usize) -> R
     if length > max { Err(body_too_large(length, max)) } else { Ok(body) }
 }
 
-fn upgrade(request: Request<Incoming>, peer: Arc<Peer>, client: Client, place: Option<Place>) -> Response<Body> {
+fn upgrade(
+    request: Request<Incoming>,
+    peer: Arc<Peer>,
+    client: Client,
+    place: Option<Place>,
+) -> Response<Body> {
     let response = match create_response_with_body(&request, Body::empty) {
         Ok(response) => response,
         Err(rejection) => {
             let text = format!("send calls with POST /; GET / is only for WebSockets: {rejection}");
-            return error_response(StatusCode::BAD_REQUEST, &RpcError::new(ErrorKind::InvalidRequest, text));
+            return error_response(
+                StatusCode::BAD_REQUEST,
+                &RpcError::new(ErrorKind::InvalidRequest, text),
+            );
         }
     };
     let (abort, payer) = (peer.shared.abort.clone(), client.paying(Budget::Connections));
@@ -502,7 +596,8 @@ fn upgrade(request: Request<Incoming>, peer: Arc<Peer>, client: Client, place: O
     let serve = Box::pin(async move {
         if let Ok(stream) = upgraded.await {
             let ends = [&peer.shared.stop, &peer.evicted];
-            socket::run(TokioIo::new(stream), &peer.shared.dispatcher, &client, peer.local, ends).await;
+            socket::run(TokioIo::new(stream), &peer.shared.dispatcher, &client, peer.local, ends)
+                .await;
         }
         drop(place);
     });

@@ -1,8 +1,9 @@
 //! A WebSocket connection: concurrent calls, subscriptions, pings.
 //!
-//! One task reads the socket, runs the calls and writes all that is ready in one system call. So a call that need not wait costs one read
-//! and one write, and an event one write. If the client stops reading, its replies pile up until no more calls are read, its subscriptions
-//! overflow, and at last it is disconnected. Nothing else waits for it, and its client is charged for the memory.
+//! One task reads the socket, runs the calls and writes all that is ready in one system call. So a
+//! call that need not wait costs one read and one write, and an event one write. If the client
+//! stops reading, its replies pile up until no more calls are read, its subscriptions overflow, and
+//! at last it is disconnected. Nothing else waits for it, and its client is charged for the memory.
 
 use super::dispatch::{Answer, Caller, Dispatcher};
 use super::frames::{self, CloseCode, Control, Data, Decoder, OpCode, Received};
@@ -31,14 +32,16 @@ const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 const BUFFER_BYTES: usize = 8 << 10;
 /// Most bytes of a long message that are read at once.
 const READ_BYTES_MAX: usize = 32 << 10;
-/// Rounds after which other connections get their turn. A round takes at most one request and one reply.
+/// Rounds after which other connections get their turn. A round takes at most one request and one
+/// reply.
 const ROUNDS_MAX: usize = 64;
-/// With so many open calls on all WebSockets together, each connection is held to [`CALLS_GUARANTEED`].
+/// With so many open calls on all WebSockets together, each connection is held to
+/// [`CALLS_GUARANTEED`].
 const CALLS_SHARED: usize = 32_768;
 const CALLS_GUARANTEED: usize = 2;
 
-/// Serves a connection until it closes, is silent for too long, or one of the tokens is cancelled. Then submits its wills, and meanwhile still counts as a
-/// connection, which bounds them.
+/// Serves a connection until it closes, is silent for too long, or one of the tokens is cancelled.
+/// Then submits its wills, and meanwhile still counts as a connection, which bounds them.
 pub(crate) async fn run(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     dispatcher: &Dispatcher,
@@ -47,14 +50,21 @@ pub(crate) async fn run(
     [stop, evicted]: [&CancellationToken; 2],
 ) {
     let (subscriptions, wills) = (Subscriptions::default(), Wills::default());
-    let mut pings = tokio::time::interval(Duration::from_millis(u64::from(dispatcher.config.ping_ms.max(1))));
+    let mut pings =
+        tokio::time::interval(Duration::from_millis(u64::from(dispatcher.config.ping_ms.max(1))));
     pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
     // The first tick would be immediate.
     pings.reset();
     let mut connection = Connection {
         stream,
         dispatcher,
-        caller: Caller { client, subscriptions: Some(&subscriptions), wills: Some(&wills), local, admin: false },
+        caller: Caller {
+            client,
+            subscriptions: Some(&subscriptions),
+            wills: Some(&wills),
+            local,
+            admin: false,
+        },
         subscriptions: &subscriptions,
         decoder: Decoder::new(client.memory.clone(), dispatcher.config.request_bytes_max),
         calls: FuturesUnordered::new(),
@@ -66,7 +76,8 @@ pub(crate) async fn run(
     };
     let serve = poll_fn(|context| connection.poll(context));
     let code = stop.run_until_cancelled(evicted.run_until_cancelled(serve)).await.flatten();
-    let closing = tokio::time::timeout(CLOSE_TIMEOUT, connection.close(code.unwrap_or(CloseCode::Away)));
+    let closing =
+        tokio::time::timeout(CLOSE_TIMEOUT, connection.close(code.unwrap_or(CloseCode::Away)));
     // The client may be gone.
     futures::future::join(dispatcher.execute(&wills, client), closing).await.1.ok();
 }
@@ -125,7 +136,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
     fn turn(&mut self, context: &mut Context<'_>) -> Result<(), CloseCode> {
         self.subscriptions.register(context.waker());
         while self.pings.poll_tick(context).is_ready() {
-            if self.may_read() && self.last_message.elapsed() > self.pings.period().saturating_mul(2) {
+            if self.may_read()
+                && self.last_message.elapsed() > self.pings.period().saturating_mul(2)
+            {
                 return Err(CloseCode::Policy);
             }
             // Also behind a full output: a watcher on a slow link sends nothing but pongs.
@@ -160,7 +173,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
     /// While too many calls are open, the socket is not read. That slows the client down.
     fn may_read(&self) -> bool {
         let (own, all) = (self.open_calls(), self.dispatcher.socket_calls.load(Ordering::Relaxed));
-        own < self.dispatcher.config.socket_calls_max && (own < CALLS_GUARANTEED || all < CALLS_SHARED)
+        own < self.dispatcher.config.socket_calls_max
+            && (own < CALLS_GUARANTEED || all < CALLS_SHARED)
     }
 
     /// Takes one message, or else reads once. Returns whether there was anything.
@@ -171,7 +185,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
             let mut buffer = ReadBuf::uninit(room.split_at_mut(wanted).0);
             match Pin::new(&mut self.stream).poll_read(context, &mut buffer) {
                 Poll::Pending => return Ok(false),
-                Poll::Ready(Ok(())) if !buffer.filled().is_empty() => self.decoder.feed(buffer.filled()),
+                Poll::Ready(Ok(())) if !buffer.filled().is_empty() => {
+                    self.decoder.feed(buffer.filled())
+                }
                 Poll::Ready(_) => return Err(CloseCode::Normal),
             }
             return Ok(true);
@@ -186,7 +202,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
             Received::Message(message) => {
                 self.dispatcher.socket_calls.fetch_add(1, Ordering::Relaxed);
                 match message {
-                    Ok((body, charge)) => self.calls.push(self.dispatcher.process(body, charge, self.caller).boxed()),
+                    Ok((body, charge)) => {
+                        self.calls.push(self.dispatcher.process(body, charge, self.caller).boxed())
+                    }
                     Err(error) => self.answers.push_back(Answer::failed(&error)),
                 }
             }
@@ -194,8 +212,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         Ok(true)
     }
 
-    /// Moves one of each to the output, so that none starves the others: a pong, a reply, an event or a change of answers. Returns
-    /// whether more may wait.
+    /// Moves one of each to the output, so that none starves the others: a pong, a reply, an event
+    /// or a change of answers. Returns whether more may wait.
     fn fill(&mut self) -> bool {
         if !self.output.has_room() {
             return false;

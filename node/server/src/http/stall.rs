@@ -1,7 +1,8 @@
 //! Disconnects clients that do not read.
 //!
-//! A client that sends a request and never reads the answer would keep its connection forever, because the kernel has
-//! no time limit for that. Here a write without progress fails after a while.
+//! A client that sends a request and never reads the answer would keep its connection forever,
+//! because the kernel has no time limit for that. Here a write without progress fails after a
+//! while.
 
 use std::future::Future;
 use std::io;
@@ -11,7 +12,8 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
 
-/// A stream whose writes fail with `TimedOut` if nothing could be written for `limit`. Reads have no time limit.
+/// A stream whose writes fail with `TimedOut` if nothing could be written for `limit`. Reads have
+/// no time limit.
 #[derive(Debug)]
 pub(crate) struct StallLimit<T> {
     inner: T,
@@ -25,7 +27,11 @@ impl<T> StallLimit<T> {
     }
 
     /// Passes the result on. Starts or checks the timer of a pending write.
-    fn watch<R>(&mut self, context: &mut Context<'_>, progress: Poll<io::Result<R>>) -> Poll<io::Result<R>> {
+    fn watch<R>(
+        &mut self,
+        context: &mut Context<'_>,
+        progress: Poll<io::Result<R>>,
+    ) -> Poll<io::Result<R>> {
         if progress.is_ready() {
             self.stalled = None;
             return progress;
@@ -33,20 +39,30 @@ impl<T> StallLimit<T> {
         let limit = self.limit;
         let clock = self.stalled.get_or_insert_with(|| Box::pin(sleep(limit)));
         match clock.as_mut().poll(context) {
-            Poll::Ready(()) => Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, "the peer does not read"))),
+            Poll::Ready(()) => {
+                Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, "the peer does not read")))
+            }
             Poll::Pending => Poll::Pending,
         }
     }
 }
 
 impl<T: AsyncRead + Unpin> AsyncRead for StallLimit<T> {
-    fn poll_read(self: Pin<&mut Self>, context: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
         Pin::new(&mut self.get_mut().inner).poll_read(context, buffer)
     }
 }
 
 impl<T: AsyncWrite + Unpin> AsyncWrite for StallLimit<T> {
-    fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
         let this = self.get_mut();
         let progress = Pin::new(&mut this.inner).poll_write(context, bytes);
         this.watch(context, progress)

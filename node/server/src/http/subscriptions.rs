@@ -14,7 +14,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::task::{Wake, Waker};
 
-/// A lone answer up to this length is always sent, because the memory that a subscription is charged for covers one. Bytes.
+/// A lone answer up to this length is always sent, because the memory that a subscription is
+/// charged for covers one. Bytes.
 const SHORT: usize = 1 << 10;
 
 /// The memory of an idle subscription, about.
@@ -45,16 +46,24 @@ struct Active {
 }
 
 impl Active {
-    /// The message for a delivery, or why the subscription ends. `has_more`: another message of the same change follows.
-    fn encode(&mut self, delivery: Delivery, memory: &Share, has_more: bool) -> Result<Outgoing, &'static str> {
+    /// The message for a delivery, or why the subscription ends. `has_more`: another message of the
+    /// same change follows.
+    fn encode(
+        &mut self,
+        delivery: Delivery,
+        memory: &Share,
+        has_more: bool,
+    ) -> Result<Outgoing, &'static str> {
         match delivery {
-            Delivery::Event(event, charge) => {
-                Ok(Outgoing { charge: Some(charge), ..self.notification(Some(event), None, has_more) })
-            }
+            Delivery::Event(event, charge) => Ok(Outgoing {
+                charge: Some(charge),
+                ..self.notification(Some(event), None, has_more)
+            }),
             Delivery::Answer(ordinal, version) => {
                 let mut message = self.answer(ordinal, &version, has_more);
                 if has_more || message.payload.len() > SHORT {
-                    message.charge = Some(memory.take(message.payload.len()).map_err(|_| "slow_reader")?);
+                    message.charge =
+                        Some(memory.take(message.payload.len()).map_err(|_| "slow_reader")?);
                 }
                 Ok(message)
             }
@@ -67,14 +76,20 @@ impl Active {
         let (answer, error) = match &version.outcome {
             Ok(answer) if self.start.wants_patches => {
                 let shared = version.patch.as_ref().filter(|(base, _)| Some(*base) == previous);
-                let patch = shared.map_or_else(|| Cow::Owned(patch::whole(answer)), |(_, patch)| Cow::Borrowed(patch));
-                let payload = Frame { has_more, subscription: self.start.id, ordinal, patch: &patch }.to_bytes();
+                let patch = shared.map_or_else(
+                    || Cow::Owned(patch::whole(answer)),
+                    |(_, patch)| Cow::Borrowed(patch),
+                );
+                let payload =
+                    Frame { has_more, subscription: self.start.id, ordinal, patch: &patch }
+                        .to_bytes();
                 return Outgoing { kind: Data::Binary, payload, charge: None };
             }
             Ok(answer) => (Some(HexBytes(answer.clone())), None),
             Err(error) => (None, Some(error.clone())),
         };
-        let event = Event::Answer(Box::new(AnswerEvent { ordinal: Decimal(ordinal), answer, error }));
+        let event =
+            Event::Answer(Box::new(AnswerEvent { ordinal: Decimal(ordinal), answer, error }));
         self.notification(Some(event), None, has_more)
     }
 
@@ -89,7 +104,8 @@ impl Active {
     }
 }
 
-/// The subscriptions that may have something to send, each at most once. Idle ones cost the connection's task nothing.
+/// The subscriptions that may have something to send, each at most once. Idle ones cost the
+/// connection's task nothing.
 #[derive(Debug, Default)]
 struct Ready {
     ids: Mutex<VecDeque<u64>>,
@@ -125,12 +141,15 @@ impl Subscriptions {
     /// Reserves a subscription and returns its id.
     ///
     /// # Errors
-    /// `too_many_subscriptions` if the connection has `max` of them, or its client has no more memory.
+    /// `too_many_subscriptions` if the connection has `max` of them, or its client has no more
+    /// memory.
     pub(crate) fn reserve(&self, max: usize, memory: &Share) -> Result<u64, RpcError> {
         let too_many = |text| RpcError::new(ErrorKind::TooManySubscriptions, text).with("max", max);
         let mut table = lock(&self.table);
         if table.active.len() >= max {
-            return Err(too_many(format!("this connection already has {max} subscriptions, the maximum")));
+            return Err(too_many(format!(
+                "this connection already has {max} subscriptions, the maximum"
+            )));
         }
         let charge = memory.take(SUBSCRIPTION_BYTES).map_err(|error| too_many(error.message))?;
         table.issued = table.issued.wrapping_add(1);
@@ -153,7 +172,11 @@ impl Subscriptions {
     pub(super) fn start(&self, start: Start) {
         if let Some((entry, _)) = lock(&self.table).active.get_mut(&start.id) {
             lock(&self.ready.ids).push_back(start.id);
-            *entry = Some(Active { waker: Arc::new(Signal(self.ready.clone(), start.id)).into(), start, sent: None });
+            *entry = Some(Active {
+                waker: Arc::new(Signal(self.ready.clone(), start.id)).into(),
+                start,
+                sent: None,
+            });
         }
     }
 
@@ -175,7 +198,8 @@ impl Subscriptions {
             }
             for id in std::iter::once(first).chain(ids) {
                 let Some((Some(active), _)) = table.active.get(&id) else { continue };
-                taken.extend(active.start.source.take(&active.waker).map(|delivery| (id, delivery)));
+                taken
+                    .extend(active.start.source.take(&active.waker).map(|delivery| (id, delivery)));
             }
         }
         drop(together);
@@ -218,11 +242,18 @@ mod tests {
 
     #[test]
     fn new_or_slow_watcher_gets_the_newest_answer_whole() {
-        let (table, memory) = (Subscriptions::default(), Share::of(&smt_api::memory::Memory::new(1 << 20, 1)));
+        let (table, memory) =
+            (Subscriptions::default(), Share::of(&smt_api::memory::Memory::new(1 << 20, 1)));
         let sink = watcher(&table, &memory);
-        for (numbers, patch) in [(3..4, patch::whole(&[3])), (4..5, vec![9]), (5..8, patch::whole(&[7]))] {
+        for (numbers, patch) in
+            [(3..4, patch::whole(&[3])), (4..5, vec![9]), (5..8, patch::whole(&[7]))]
+        {
             for number in numbers {
-                let version = Version { number, outcome: Ok(vec![number as u8]), patch: Some((number - 1, vec![9])) };
+                let version = Version {
+                    number,
+                    outcome: Ok(vec![number as u8]),
+                    patch: Some((number - 1, vec![9])),
+                };
                 sink.send_answer(number, Arc::new(version));
             }
             assert_eq!(Frame::parse(&table.take(&memory)[0].payload).unwrap().patch, patch);
@@ -232,7 +263,8 @@ mod tests {
 
     #[test]
     fn slow_watcher_gets_all_answers_and_ends_that_wait_as_one_change() {
-        let (table, memory) = (Subscriptions::default(), Share::of(&smt_api::memory::Memory::new(1 << 20, 1)));
+        let (table, memory) =
+            (Subscriptions::default(), Share::of(&smt_api::memory::Memory::new(1 << 20, 1)));
         let sinks = [(); 4].map(|()| watcher(&table, &memory));
         assert!(table.take(&memory).is_empty());
         sinks[3].end("behind");
@@ -242,10 +274,15 @@ mod tests {
         }
         let messages = table.take(&memory);
         for (message, reason) in messages.iter().zip(["behind", "slow_reader"]) {
-            assert!(message.payload.ends_with(format!(r#""closed":"{reason}","more":true}}}}"#).as_bytes()));
+            assert!(
+                message
+                    .payload
+                    .ends_with(format!(r#""closed":"{reason}","more":true}}}}"#).as_bytes())
+            );
         }
         let frames = messages[2..].iter().map(|message| Frame::parse(&message.payload).unwrap());
-        let frames: Vec<_> = frames.map(|frame| (frame.subscription, frame.ordinal, frame.has_more)).collect();
+        let frames: Vec<_> =
+            frames.map(|frame| (frame.subscription, frame.ordinal, frame.has_more)).collect();
         assert_eq!(frames, [(1, 2, true), (2, 2, false)]);
     }
 

@@ -1,8 +1,8 @@
 //! The threads for clients: a separate runtime with a lower priority than the rest of the process.
 //!
-//! A runtime polls for new messages once in 61 tasks. In a shared runtime, an overloaded replica that refuses calls of
-//! a thousand payments would receive its peers' messages seconds late. Then nothing would be certified, and the
-//! overload would never end.
+//! A runtime polls for new messages once in 61 tasks. In a shared runtime, an overloaded replica
+//! that refuses calls of a thousand payments would receive its peers' messages seconds late. Then
+//! nothing would be certified, and the overload would never end.
 
 use crate::lock;
 use smt_base::process::{half_of_cores, lower_priority};
@@ -14,10 +14,12 @@ use tokio::runtime::{Builder, Handle, Runtime};
 /// How long reads may take at the end.
 const LAST_READS: Duration = Duration::from_secs(1);
 
-/// Most threads beside the workers. A long read of the store hands its worker's other tasks to such a thread, and they wait if none is free.
+/// Most threads beside the workers. A long read of the store hands its worker's other tasks to such
+/// a thread, and they wait if none is free.
 const READERS_MAX: usize = 8;
 
-/// One runtime for all endpoints of the process. It starts with the first one and ends with the process.
+/// One runtime for all endpoints of the process. It starts with the first one and ends with the
+/// process.
 static RUNTIME: Mutex<Option<Runtime>> = Mutex::new(None);
 
 /// The runtime for clients.
@@ -40,7 +42,8 @@ pub(crate) fn handle() -> io::Result<Handle> {
     Ok(runtime.insert(new).handle().clone())
 }
 
-/// Ends the threads, before the process ends. Otherwise RocksDB may be taken apart while a subscription reads from it.
+/// Ends the threads, before the process ends. Otherwise RocksDB may be taken apart while a
+/// subscription reads from it.
 pub fn end() {
     if let Some(runtime) = lock(&RUNTIME).take() {
         runtime.shutdown_timeout(LAST_READS);

@@ -20,7 +20,12 @@ pub(crate) struct Wills(Mutex<BTreeMap<String, (HexBytes, Charge)>>);
 
 impl Wills {
     /// Deposits, replaces or withdraws a will. After an error, the old one stays.
-    pub(super) fn set(&self, will: Will, realm: &Realm, memory: &Share) -> Result<WillCount, RpcError> {
+    pub(super) fn set(
+        &self,
+        will: Will,
+        realm: &Realm,
+        memory: &Share,
+    ) -> Result<WillCount, RpcError> {
         let mut wills = lock(&self.0);
         if let Some(operation) = will.operation {
             if wills.len() >= WILLS_MAX && !wills.contains_key(&will.name) {
@@ -43,8 +48,12 @@ impl Wills {
 }
 
 /// Refuses now what could not run, because nobody will be there to get the error later.
-fn check(SignedOperation { operation, signature }: &SignedOperation, realm: &Realm) -> Result<(), RpcError> {
-    // Another shard's time may be ahead by any amount, so only a will for this shard is known to expire too late.
+fn check(
+    SignedOperation { operation, signature }: &SignedOperation,
+    realm: &Realm,
+) -> Result<(), RpcError> {
+    // Another shard's time may be ahead by any amount, so only a will for this shard is known to
+    // expire too late.
     let is_here = operation.object.shard(realm.shard.level()) == realm.shard;
     let time_us = if is_here { realm.shard_time_us } else { realm.time_us };
     let (kind, text) = if operation.network != realm.network {

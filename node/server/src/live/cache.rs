@@ -1,7 +1,8 @@
 //! Recent answers of getters.
 //!
-//! Writes do not touch the cache. Instead, a reader checks in the journal of its own state that nothing has changed which the getter read.
-//! So it gets exactly the answer that running the getter would give.
+//! Writes do not touch the cache. Instead, a reader checks in the journal of its own state that
+//! nothing has changed which the getter read. So it gets exactly the answer that running the getter
+//! would give.
 
 use super::Query;
 use crate::lock;
@@ -35,11 +36,18 @@ struct Entry {
 }
 
 impl Cache {
-    /// The answer at the end of `journal`, if looking at `keys_max` changed keys is enough to know it.
-    pub(crate) fn get(&self, query: &Query, journal: &Journal, keys_max: usize) -> Option<Arc<Queried>> {
+    /// The answer at the end of `journal`, if looking at `keys_max` changed keys is enough to know
+    /// it.
+    pub(crate) fn get(
+        &self,
+        query: &Query,
+        journal: &Journal,
+        keys_max: usize,
+    ) -> Option<Arc<Queried>> {
         self.find(query, journal, keys_max).or_else(|| {
             query.caller?;
-            self.find(&query.anonymous(), journal, keys_max).filter(|queried| !queried.has_read_caller)
+            self.find(&query.anonymous(), journal, keys_max)
+                .filter(|queried| !queried.has_read_caller)
         })
     }
 
@@ -49,7 +57,8 @@ impl Cache {
             generations.young.get(query).or_else(|| generations.old.get(query))?.clone()
         };
         let position = entry.position.load(Ordering::Relaxed);
-        let mut changed = journal.since(position).filter(|_| position <= journal.end())?.enumerate();
+        let mut changed =
+            journal.since(position).filter(|_| position <= journal.end())?.enumerate();
         if changed.any(|(count, key)| count >= keys_max || entry.queried.reads.contains(key)) {
             return None;
         }
@@ -71,9 +80,13 @@ impl Cache {
         if queried.reads.is_volatile() {
             return;
         }
-        let bytes = queried.bytes().saturating_add(query.arguments.len()).saturating_add(ENTRY_BYTES);
-        let replaced = young.insert(query, Arc::new(Entry { queried, position: position.into(), bytes }));
-        *young_bytes = young_bytes.saturating_add(bytes).saturating_sub(replaced.map_or(0, |entry| entry.bytes));
+        let bytes =
+            queried.bytes().saturating_add(query.arguments.len()).saturating_add(ENTRY_BYTES);
+        let replaced =
+            young.insert(query, Arc::new(Entry { queried, position: position.into(), bytes }));
+        *young_bytes = young_bytes
+            .saturating_add(bytes)
+            .saturating_sub(replaced.map_or(0, |entry| entry.bytes));
         if *young_bytes > GENERATION_BYTES {
             (*old, *young_bytes) = (std::mem::take(young), 0);
         }
@@ -86,8 +99,12 @@ mod tests {
     use smt_ledger::objects::ReadSet;
 
     fn insert(cache: &Cache, method: u32) -> Arc<Query> {
-        let query =
-            Arc::new(Query { object: smt_types::Address::default(), method, arguments: Vec::new(), caller: None });
+        let query = Arc::new(Query {
+            object: smt_types::Address::default(),
+            method,
+            arguments: Vec::new(),
+            caller: None,
+        });
         let queried = Queried {
             outcome: Ok(vec![0; 1 << 20]),
             fuel: 0,
@@ -103,7 +120,10 @@ mod tests {
         let (cache, mut journal) = (Cache::default(), Journal::after(5));
         let query = insert(&cache, 1);
         let hits = |journal: &Journal, keys_max| cache.get(&query, journal, keys_max).is_some();
-        assert_eq!([4, 5, 6].map(|position| hits(&Journal::after(position), 9)), [false, true, false]);
+        assert_eq!(
+            [4, 5, 6].map(|position| hits(&Journal::after(position), 9)),
+            [false, true, false]
+        );
         journal.push(6, vec![vec![3]]);
         assert_eq!([0, 1, 0].map(|keys_max| hits(&journal, keys_max)), [false, true, true]);
         journal.push(7, vec![vec![1, 0]]);
@@ -114,7 +134,8 @@ mod tests {
     fn memory_is_bounded() {
         let cache = Cache::default();
         let queries: Vec<_> = (0..40).map(|method| insert(&cache, method)).collect();
-        let kept = queries.iter().filter_map(|query| cache.get(query, &Journal::after(5), 0)).count();
+        let kept =
+            queries.iter().filter_map(|query| cache.get(query, &Journal::after(5), 0)).count();
         assert!((8..=16).contains(&kept), "{kept}");
     }
 }

@@ -1,4 +1,5 @@
-//! The subscriptions of one connection to the getters of one object. Their answers are sent together.
+//! The subscriptions of one connection to the getters of one object. Their answers are sent
+//! together.
 
 use super::Query;
 use super::wakeups::Probe;
@@ -22,7 +23,8 @@ pub(crate) struct Group {
     pub(crate) members: Mutex<Vec<Arc<Member>>>,
     /// Signals that a member has an answer which its client lacks.
     pub(crate) news: Notify,
-    /// Signals that a member's getter has run, even with the same answer, or that a member has left.
+    /// Signals that a member's getter has run, even with the same answer, or that a member has
+    /// left.
     pub(crate) ran: Notify,
     /// Cancelled when the last member has left.
     pub(crate) ended: CancellationToken,
@@ -38,7 +40,8 @@ pub(crate) struct Member {
 
 #[derive(Default)]
 pub(crate) struct State {
-    /// The newest run of the member's watch. `None` before the first, and after the member has left.
+    /// The newest run of the member's watch. `None` before the first, and after the member has
+    /// left.
     pub(crate) run: Option<Arc<Run>>,
     /// The answer that was last handed to the connection.
     pub(crate) sent: Option<Arc<Version>>,
@@ -66,10 +69,20 @@ pub(crate) struct Membership<'a>(&'a Groups, pub(crate) Arc<Member>);
 
 impl Groups {
     /// Calls `start` if the group is new, to start the task that sends its answers.
-    pub(crate) fn join(&self, query: Query, sink: EventSink, start: impl FnOnce(Arc<Group>)) -> Membership<'_> {
+    pub(crate) fn join(
+        &self,
+        query: Query,
+        sink: EventSink,
+        start: impl FnOnce(Arc<Group>),
+    ) -> Membership<'_> {
         let mut table = lock(&self.0);
         let group = table.entry((sink.outlet().id(), query.object)).or_default().clone();
-        let member = Arc::new(Member { query: Arc::new(query), sink, group: group.clone(), state: Mutex::default() });
+        let member = Arc::new(Member {
+            query: Arc::new(query),
+            sink,
+            group: group.clone(),
+            state: Mutex::default(),
+        });
         let mut members = lock(&group.members);
         if members.is_empty() {
             start(group.clone());

@@ -1,7 +1,7 @@
 //! Wakes those who wait for a change of certain keys of one shard.
 //!
-//! Single keys are indexed by themselves, and ranges by their object. So a write looks once at each waiter that has read one of its keys,
-//! or a range of the same object. Other waiters cost nothing.
+//! Single keys are indexed by themselves, and ranges by their object. So a write looks once at each
+//! waiter that has read one of its keys, or a range of the same object. Other waiters cost nothing.
 
 use crate::lock;
 use smt_api::error::RpcError;
@@ -48,7 +48,10 @@ fn object_of(key: &[u8]) -> &[u8] {
 }
 
 fn anchors(reads: &ReadSet) -> impl Iterator<Item = &[u8]> {
-    reads.ranges().iter().map(|(first, last)| if first == last { first.as_slice() } else { object_of(first) })
+    reads
+        .ranges()
+        .iter()
+        .map(|(first, last)| if first == last { first.as_slice() } else { object_of(first) })
 }
 
 impl Table {
@@ -63,14 +66,18 @@ impl Table {
 
     fn wake_all(&mut self, woken: &Woken) {
         self.index.clear();
-        std::mem::take(&mut self.waiters).into_values().for_each(|(_, waiter)| drop(waiter.send(woken.clone())));
+        std::mem::take(&mut self.waiters)
+            .into_values()
+            .for_each(|(_, waiter)| drop(waiter.send(woken.clone())));
     }
 
     fn readers(&self, keys: &BTreeSet<&[u8]>) -> BTreeSet<u64> {
         let anchors: BTreeSet<&[u8]> = keys.iter().flat_map(|key| [*key, object_of(key)]).collect();
         let hashes = anchors.into_iter().map(|anchor| self.hasher.hash_one(anchor));
-        let mut near: BTreeSet<u64> =
-            hashes.flat_map(|hash| self.index.range((hash, 0)..=(hash, u64::MAX))).map(|(_, id)| *id).collect();
+        let mut near: BTreeSet<u64> = hashes
+            .flat_map(|hash| self.index.range((hash, 0)..=(hash, u64::MAX)))
+            .map(|(_, id)| *id)
+            .collect();
         // Strangers choose both sizes, so the smaller side is searched in the larger.
         let has_read = |reads: &ReadSet| {
             if keys.len() < reads.ranges().len() {
@@ -78,7 +85,9 @@ impl Table {
             }
             let mut ranges = reads.ranges().iter();
             ranges.any(|(first, last)| {
-                keys.range::<&[u8], _>(first.as_slice()..).next().is_some_and(|key| *key <= last.as_slice())
+                keys.range::<&[u8], _>(first.as_slice()..)
+                    .next()
+                    .is_some_and(|key| *key <= last.as_slice())
             })
         };
         near.retain(|id| self.waiters.get(id).is_some_and(|(reads, _)| has_read(reads)));
@@ -87,8 +96,9 @@ impl Table {
 }
 
 impl Wakeups {
-    /// Waits for a change of `reads` after the position `since`. Calls `start_feed` unless a feed is running, which must then call
-    /// [`Self::advance`] for as long as [`Self::wanted`] returns a journal.
+    /// Waits for a change of `reads` after the position `since`. Calls `start_feed` unless a feed
+    /// is running, which must then call [`Self::advance`] for as long as [`Self::wanted`] returns a
+    /// journal.
     pub(crate) fn wait(&self, since: u64, reads: &ReadSet, start_feed: impl FnOnce()) -> Waiter {
         let (mut guard, (sender, woken)) = (lock(&self.0), oneshot::channel());
         let table = &mut *guard;
@@ -113,7 +123,8 @@ impl Wakeups {
         table.has_feed.then(|| table.journal.clone())
     }
 
-    /// Wakes the waiters whose keys a newer journal lists. If it does not reach back far enough, as after a state sync, wakes all.
+    /// Wakes the waiters whose keys a newer journal lists. If it does not reach back far enough, as
+    /// after a state sync, wakes all.
     pub(crate) fn advance(&self, journal: &Journal) {
         let mut table = lock(&self.0);
         let known = table.journal.end();
@@ -149,7 +160,8 @@ impl Waiter {
 }
 
 impl Probe {
-    /// Whether the waiter still waits once the feed has reached `position`. If so, its keys have not changed up to there.
+    /// Whether the waiter still waits once the feed has reached `position`. If so, its keys have
+    /// not changed up to there.
     pub(crate) async fn waits_at(&self, position: u64) -> bool {
         loop {
             let advanced = match &*lock(&self.0.0) {

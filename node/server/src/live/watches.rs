@@ -1,7 +1,8 @@
 //! The watchers of each getter and its arguments.
 //!
-//! They share one [`Watch`], whose memory and time are charged to the oldest of them that can afford it. Watchers with a login begin in the anonymous
-//! watch too, and are dismissed from it when the getter asks for its caller.
+//! They share one [`Watch`], whose memory and time are charged to the oldest of them that can
+//! afford it. Watchers with a login begin in the anonymous watch too, and are dismissed from it
+//! when the getter asks for its caller.
 
 use super::Query;
 use super::groups::{Member, Run};
@@ -52,12 +53,15 @@ impl Watches {
         dismissal: Option<oneshot::Sender<()>>,
     ) -> Watcher<'_> {
         let mut table = lock(&self.0);
-        let watch = table.get(&query).filter(|watch| !watch.ended.is_cancelled()).cloned().unwrap_or_else(|| {
-            let (joined, ended, watchers) = Default::default();
-            let watch = Arc::new(Watch { query: Arc::new(query), joined, ended, watchers });
-            table.insert(watch.query.clone(), watch.clone());
-            watch
-        });
+        let watch =
+            table.get(&query).filter(|watch| !watch.ended.is_cancelled()).cloned().unwrap_or_else(
+                || {
+                    let (joined, ended, watchers) = Default::default();
+                    let watch = Arc::new(Watch { query: Arc::new(query), joined, ended, watchers });
+                    table.insert(watch.query.clone(), watch.clone());
+                    watch
+                },
+            );
         let mut watchers = lock(&watch.watchers);
         let number = watchers.issued;
         watchers.issued = number.saturating_add(1);
@@ -73,11 +77,15 @@ impl Watches {
 impl Watchers {
     fn charge(&mut self, bytes: usize) {
         // What is given back may be gone a moment later.
-        if let Some((_, charge)) = self.payer.as_mut().filter(|(_, charge)| charge.bytes() >= bytes) {
+        if let Some((_, charge)) = self.payer.as_mut().filter(|(_, charge)| charge.bytes() >= bytes)
+        {
             return charge.shrink(bytes);
         }
         self.payer = None;
-        self.payer = self.members.iter().find_map(|(number, (member, _))| Some((*number, member.sink.hold(bytes)?)));
+        self.payer = self
+            .members
+            .iter()
+            .find_map(|(number, (member, _))| Some((*number, member.sink.hold(bytes)?)));
     }
 }
 
@@ -87,16 +95,18 @@ impl Watch {
         lock(&self.watchers).issued
     }
 
-    /// Who pays for the next run of the getter: the oldest watcher that has not overdrawn its budget, and does not share its limits with
-    /// one that has been `refused`.
+    /// Who pays for the next run of the getter: the oldest watcher that has not overdrawn its
+    /// budget, and does not share its limits with one that has been `refused`.
     pub(crate) fn payer(&self, refused: &[Payer]) -> Option<Payer> {
         let can_pay = |payer: &&Payer| {
-            payer.overdraft().is_none() && refused.iter().all(|other| other.account() != payer.account())
+            payer.overdraft().is_none()
+                && refused.iter().all(|other| other.account() != payer.account())
         };
         lock(&self.watchers).members.values().map(|(_, payer)| payer).find(can_pay).cloned()
     }
 
-    /// Sets the memory that the watch takes. Watchers that cannot afford it in their turn lose their subscription.
+    /// Sets the memory that the watch takes. Watchers that cannot afford it in their turn lose
+    /// their subscription.
     pub(crate) fn charge(&self, bytes: usize) {
         lock(&self.watchers).charge(bytes);
     }
@@ -129,8 +139,10 @@ impl Drop for Watcher<'_> {
         let (mut table, mut watchers) = (lock(&self.watches.0), lock(&self.watch.watchers));
         watchers.members.remove(&self.number);
         watchers.logged_in.remove(&self.number);
-        if let Some(bytes) =
-            watchers.payer.take_if(|(payer, _)| *payer == self.number).map(|(_, charge)| charge.bytes())
+        if let Some(bytes) = watchers
+            .payer
+            .take_if(|(payer, _)| *payer == self.number)
+            .map(|(_, charge)| charge.bytes())
         {
             watchers.charge(bytes);
         }
@@ -154,9 +166,15 @@ mod tests {
         let (watches, memory) = (Watches::default(), Memory::new(1 << 20, 4));
         let [first, second] = [(); 2].map(|()| {
             let (sink, source) = smt_api::EventSink::new(1, Share::of(&memory), Default::default());
-            let query = Query { object: smt_types::Address::default(), method: 1, arguments: vec![], caller: None };
+            let query = Query {
+                object: smt_types::Address::default(),
+                method: 1,
+                arguments: vec![],
+                caller: None,
+            };
             let (group, state) = Default::default();
-            let member = Arc::new(Member { query: Arc::new(query.anonymous()), sink, group, state });
+            let member =
+                Arc::new(Member { query: Arc::new(query.anonymous()), sink, group, state });
             (watches.join(query, member, None), source)
         });
         assert!(first.0.is_first() && !second.0.is_first());
@@ -165,6 +183,9 @@ mod tests {
         drop(first);
         assert_eq!((memory.used(), watch.ended.is_cancelled()), (1_000, false));
         drop(second);
-        assert_eq!((memory.used(), watch.ended.is_cancelled(), lock(&watches.0).len()), (0, true, 0));
+        assert_eq!(
+            (memory.used(), watch.ended.is_cancelled(), lock(&watches.0).len()),
+            (0, true, 0)
+        );
     }
 }

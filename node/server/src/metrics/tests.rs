@@ -10,8 +10,17 @@ fn names_are_unique_and_say_what_they_count() {
     let names: BTreeSet<&str> = METRICS.iter().map(|metric| metric.name).collect();
     assert_eq!(names.len(), METRICS.len());
     for metric in METRICS {
-        assert!(metric.name.starts_with("smt_") || metric.name.starts_with("process_"), "{}", metric.name);
-        assert_eq!(metric.name.ends_with("_total"), metric.kind == Kind::Counter, "{}", metric.name);
+        assert!(
+            metric.name.starts_with("smt_") || metric.name.starts_with("process_"),
+            "{}",
+            metric.name
+        );
+        assert_eq!(
+            metric.name.ends_with("_total"),
+            metric.kind == Kind::Counter,
+            "{}",
+            metric.name
+        );
         assert!(!metric.help.ends_with('.') && !metric.help.contains('|'), "{}", metric.help);
     }
 }
@@ -38,7 +47,12 @@ fn values_carry_their_labels_and_what_is_unknown_is_left_out() {
     ] {
         assert!(has(wanted), "{wanted:?} is not in {lines:#?}");
     }
-    for absent in ["smt_core_answer_seconds ", "smt_supply_units{", "smt_clock_ahead_seconds ", "smt_peer_round_trip"] {
+    for absent in [
+        "smt_core_answer_seconds ",
+        "smt_supply_units{",
+        "smt_clock_ahead_seconds ",
+        "smt_peer_round_trip",
+    ] {
         assert!(!lines.iter().any(|line| line.starts_with(absent)), "{absent}");
     }
 }
@@ -47,6 +61,9 @@ fn values_carry_their_labels_and_what_is_unknown_is_left_out() {
 fn the_process_is_measured() {
     let process = Process::read();
     assert!(process.resident_bytes.is_some_and(|bytes| bytes > 1 << 20), "{process:?}");
-    assert!(process.open_fds.is_some_and(|open| open >= 3 && open <= process.max_fds.unwrap_or(0)), "{process:?}");
+    assert!(
+        process.open_fds.is_some_and(|open| open >= 3 && open <= process.max_fds.unwrap_or(0)),
+        "{process:?}"
+    );
     assert!(process.cpu_s.is_some(), "{process:?}");
 }

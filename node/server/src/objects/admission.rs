@@ -1,11 +1,13 @@
 //! Passes clients' operations to the core, and tries those of guests first.
 //!
-//! A sponsor pays for a guest's call even if it fails, and anybody can be a guest. So the gateway runs the call on a copy of its state, at the
-//! cost of the client's own CPU time, and admits it only if it succeeds there. The copy includes the writes of the calls that were admitted
-//! before and have not run yet. Otherwise many copies of a call that succeeds only once would all pass.
+//! A sponsor pays for a guest's call even if it fails, and anybody can be a guest. So the gateway
+//! runs the call on a copy of its state, at the cost of the client's own CPU time, and admits it
+//! only if it succeeds there. The copy includes the writes of the calls that were admitted before
+//! and have not run yet. Otherwise many copies of a call that succeeds only once would all pass.
 //!
-//! A guest's call reaches the core without a trial only if the core holds it already, or can no longer accept it. All other refusals are made
-//! here, because their reason could pass before the core sees the call.
+//! A guest's call reaches the core without a trial only if the core holds it already, or can no
+//! longer accept it. All other refusals are made here, because their reason could pass before the
+//! core sees the call.
 
 use super::errors::{Rejected, paused, retry_later};
 use super::usage::Usage;
@@ -61,7 +63,8 @@ struct Admitted {
 /// What the gateway knows about guests.
 #[derive(Default)]
 struct Guests {
-    /// The admitted calls of each sponsor, oldest first. They stay if their clients go. The core's pool bounds their number.
+    /// The admitted calls of each sponsor, oldest first. They stay if their clients go. The core's
+    /// pool bounds their number.
     admitted: HashMap<Address, Vec<Admitted>>,
     usage: Usage,
 }
@@ -102,7 +105,8 @@ impl Admission {
         Admission { node, guests: Arc::default() }
     }
 
-    /// Submits an operation, and waits until it has run. Also returns whether its caller is a guest.
+    /// Submits an operation, and waits until it has run. Also returns whether its caller is a
+    /// guest.
     pub(super) async fn submit(&self, signed: SignedOperation) -> Result<(Done, bool), Rejected> {
         let handle = self.node.handle.clone();
         let has_prices = self.node.view.genesis.limits.prices.is_some();
@@ -122,7 +126,8 @@ impl Admission {
     async fn admit(&self, signed: &SignedOperation) -> Result<Option<Ticket>, Rejected> {
         let operation = signed.operation.clone();
         let guest = Guest { id: operation.id(), operation, parties: context::payer().parties() };
-        // The trial runs in the caller's name, and its failure may tell what only that caller may know.
+        // The trial runs in the caller's name, and its failure may tell what only that caller may
+        // know.
         if !guest.operation.caller.verify(guest.id.0.as_bytes(), &signed.signature) {
             return Err(Rejected::Signature);
         }
@@ -131,14 +136,16 @@ impl Admission {
             let mut step = self.next_step(&guest, None)?;
             if let Step::Try(sponsor) = step {
                 let (admission, guest) = (self.clone(), guest.clone());
-                step = getters::run(Turn::trials(), move || admission.try_call(&guest, &sponsor)).await??;
+                step = getters::run(Turn::trials(), move || admission.try_call(&guest, &sponsor))
+                    .await??;
             }
             match step {
                 Step::Submit(ticket) => return Ok(ticket),
                 Step::Try(_) | Step::Yield => tokio::time::sleep(PAUSE_MAX).await,
                 Step::Wait => {
                     self.node.check_fresh()?;
-                    // Without the pause, each entry of the log would wake all calls that can never run.
+                    // Without the pause, each entry of the log would wake all calls that can never
+                    // run.
                     tokio::time::sleep(began.elapsed().div_f64(8.0).min(PAUSE_MAX)).await;
                     objects.changed().await.map_err(|_| paused())?;
                 }
@@ -146,17 +153,21 @@ impl Admission {
         }
     }
 
-    /// What the object can spend on an operation, if its caller is a guest. The time is the one by which the core judges.
+    /// What the object can spend on an operation, if its caller is a guest. The time is the one by
+    /// which the core judges.
     fn guests_funds(&self, live: &LiveObjects, operation: &Operation) -> Option<Funds> {
         let agreed_us = self.node.handle.pulse().cut_us.max(live.time_us());
-        let funds = live.funds(&operation.object, &operation.caller.address(), operation.payer, agreed_us);
+        let funds =
+            live.funds(&operation.object, &operation.caller.address(), operation.payer, agreed_us);
         funds.filter(|funds| funds.role == Role::Guest)
     }
 
-    /// Decides on the newest state. All checks are repeated after the trial, because the same bytes may have run meanwhile.
+    /// Decides on the newest state. All checks are repeated after the trial, because the same bytes
+    /// may have run meanwhile.
     fn next_step(&self, guest: &Guest, tried: Option<Simulated>) -> Result<Step, Rejected> {
         let Guest { id, ref operation, ref parties } = *guest;
-        // The lock comes first, because a call leaves the table only after its effect is in the state.
+        // The lock comes first, because a call leaves the table only after its effect is in the
+        // state.
         let mut guests = lock(&self.guests);
         let live = self.node.handle.live_objects()?;
         let found = live.lane(&operation.lane_id()).zip(self.guests_funds(&live, operation));
@@ -164,11 +175,14 @@ impl Admission {
             return Ok(Step::Submit(None));
         };
         let admitted = guests.admitted(&sponsor);
-        if admitted.iter().any(|call| call.id == id) || operation.expires_us <= self.node.time_for_calls_us(&live) {
+        if admitted.iter().any(|call| call.id == id)
+            || operation.expires_us <= self.node.time_for_calls_us(&live)
+        {
             return Ok(Step::Submit(None));
         }
         if operation.seq < lane.next {
-            // A lane outlasts all that have run in it. A call that outlasts the lane is none of them, and could run once that has ended.
+            // A lane outlasts all that have run in it. A call that outlasts the lane is none of
+            // them, and could run once that has ended.
             let used = Unordered::SeqUsed { got: operation.seq, next: lane.next };
             return if operation.expires_us <= lane.until_us {
                 Ok(Step::Submit(None))
@@ -179,17 +193,21 @@ impl Admission {
 
         let promised = admitted.iter().map(|call| call.gas).fold(0, u64::saturating_add);
         let gas = tried.as_ref().filter(|tried| tried.outcome.is_ok()).map_or(0, |tried| tried.gas);
-        if let Some(lack @ 1..) = gas.max(CALL_GAS).saturating_add(promised).checked_sub(allowance) {
-            let wait_us = lack.saturating_mul(1_000_000).checked_div(live.gas(&sponsor).rates.guests);
+        if let Some(lack @ 1..) = gas.max(CALL_GAS).saturating_add(promised).checked_sub(allowance)
+        {
+            let wait_us =
+                lack.saturating_mul(1_000_000).checked_div(live.gas(&sponsor).rates.guests);
             return Err(Rejected::Core(Unordered::Unpaid(Unpaid { shortage, wait_us })));
         }
         if operation.seq > lane.next || !lane.is_open {
             return Ok(Step::Wait);
         }
-        let (headroom, now) = (allowance.saturating_sub(promised).saturating_sub(CALL_GAS), Instant::now());
+        let (headroom, now) =
+            (allowance.saturating_sub(promised).saturating_sub(CALL_GAS), Instant::now());
         if !guests.usage.admits(sponsor, parties, headroom, now) {
-            let text = "your network address has used its share of the rate at which the object pays for guests. Repeat the call later or \
-                pay with your own gas. The owner can raise the rate with `smt-node object sponsor`";
+            let text = "your network address has used its share of the rate at which the object \
+                        pays for guests. Repeat the call later or pay with your own gas. The \
+                        owner can raise the rate with `smt-node object sponsor`";
             return Err(retry_later(text, 0).into());
         }
 
@@ -200,41 +218,55 @@ impl Admission {
         Ok(Step::Submit(Some(Ticket { guests: self.guests.clone(), sponsor, id })))
     }
 
-    /// Runs a guest's call on a copy of the newest state. It also decides about the call, so that the next trial on this thread sees it.
+    /// Runs a guest's call on a copy of the newest state. It also decides about the call, so that
+    /// the next trial on this thread sees it.
     fn try_call(&self, guest: &Guest, sponsor: &Address) -> Result<Step, Rejected> {
-        let Operation { object, method, fuel, expires_us, caller, ref arguments, .. } = guest.operation;
+        let Operation { object, method, fuel, expires_us, caller, ref arguments, .. } =
+            guest.operation;
         let ahead: Vec<Writes> = {
             let guests = lock(&self.guests);
             let newest = guests.admitted(sponsor).rchunks(WRITES_MAX).next().unwrap_or_default();
             newest.iter().map(|call| call.writes.clone()).collect()
         };
         let live = self.node.handle.live_objects()?;
-        if live.with_description(&object, |all| all.method(method).map(|it| it.kind)) == Some(Some(MethodKind::Getter))
+        if live.with_description(&object, |all| all.method(method).map(|it| it.kind))
+            == Some(Some(MethodKind::Getter))
         {
             // A getter nearly always succeeds, so its trial would protect nobody.
-            let text = "an object does not pay when a guest calls a getter. Read it with `smt_readObject`, or pay with your own gas";
+            let text = "an object does not pay when a guest calls a getter. Read it with \
+                        `smt_readObject`, or pay with your own gas";
             return Err(RpcError::new(ErrorKind::NoGas, text).into());
         }
-        let attempt = Attempt { object, caller: caller.address(), method, arguments, fuel, expires_us };
+        let attempt =
+            Attempt { object, caller: caller.address(), method, arguments, fuel, expires_us };
         let try_on = |live: &LiveObjects| {
-            live.simulate(attempt, self.node.time_for_calls_us(live)).ok_or(Rejected::Core(Unordered::UnknownObject))
+            live.simulate(attempt, self.node.time_for_calls_us(live))
+                .ok_or(Rejected::Core(Unordered::UnknownObject))
         };
         let tried = try_on(&live.clone().after(&ahead))?;
         if tried.outcome.is_ok() {
             check_fuel(fuel, tried.fuel)?;
         } else if !ahead.is_empty() {
             let alone = try_on(&live)?;
-            return if alone.outcome.is_ok() { Ok(Step::Yield) } else { self.next_step(guest, Some(alone)) };
+            return if alone.outcome.is_ok() {
+                Ok(Step::Yield)
+            } else {
+                self.next_step(guest, Some(alone))
+            };
         }
         self.next_step(guest, Some(tried))
     }
 }
 
-/// Refuses a call whose fuel is so tight that a small change of the state could make it fail in the log, at its sponsor's cost.
+/// Refuses a call whose fuel is so tight that a small change of the state could make it fail in the
+/// log, at its sponsor's cost.
 fn check_fuel(declared: u64, used: u64) -> Result<(), RpcError> {
     let least = used.saturating_mul(2).min(MAX_FUEL);
     if declared < least {
-        let text = format!("a guest's call must allow twice the fuel that it needs: at least {least}, not {declared}");
+        let text = format!(
+            "a guest's call must allow twice the fuel that it needs: at least {least}, not \
+             {declared}"
+        );
         return Err(RpcError::new(ErrorKind::NoGas, text));
     }
     Ok(())

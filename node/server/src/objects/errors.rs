@@ -7,7 +7,8 @@ use smt_ledger::objects::Queried;
 use smt_types::operation::{Cause, Failure};
 use smt_types::{Address, Seq};
 
-/// Shortest wait that a client is told for a rate. Rates recover only when the log's time moves, so it would ask again in vain.
+/// Shortest wait that a client is told for a rate. Rates recover only when the log's time moves, so
+/// it would ask again in vain.
 const RETRY_MS_MIN: u64 = 100;
 
 /// The detail that marks the failure of a trial.
@@ -29,8 +30,9 @@ impl<E: Into<RpcError>> From<E> for Rejected {
 }
 
 impl Rejected {
-    /// Whether a confirmation has to come before this answer. An idle log's time stands still, and only that time can make an expiry
-    /// final. And a replica that is behind must not refuse for good what the others would accept.
+    /// Whether a confirmation has to come before this answer. An idle log's time stands still, and
+    /// only that time can make an expiry final. And a replica that is behind must not refuse for
+    /// good what the others would accept.
     pub(super) fn needs_confirmation(&self) -> bool {
         match self {
             Rejected::Core(Unordered::Unpaid(unpaid)) => !unpaid.shortage.is_rate(),
@@ -42,7 +44,9 @@ impl Rejected {
         match self {
             Rejected::Core(why) => unordered(&why),
             Rejected::Trial(failure) => of_failure(&failure).with(TRIED, true),
-            Rejected::Signature => RpcError::new(ErrorKind::BadSignature, "the caller's signature is invalid"),
+            Rejected::Signature => {
+                RpcError::new(ErrorKind::BadSignature, "the caller's signature is invalid")
+            }
             Rejected::Other(error) => error,
         }
     }
@@ -50,18 +54,21 @@ impl Rejected {
 
 /// Whether an error means that one replica has not accepted an operation, although another one may.
 pub(crate) fn is_unaccepted(error: &RpcError) -> bool {
-    matches!(error.kind, ErrorKind::NoGas | ErrorKind::RateUsedUp) || error.details.contains_key(TRIED)
+    matches!(error.kind, ErrorKind::NoGas | ErrorKind::RateUsedUp)
+        || error.details.contains_key(TRIED)
 }
 
 /// The error for an operation that has to wait for a rate.
 pub(super) fn retry_later(text: &str, wait_us: u64) -> RpcError {
-    RpcError::new(ErrorKind::RateUsedUp, text).with("retry_after_ms", wait_us.div_ceil(1_000).max(RETRY_MS_MIN))
+    RpcError::new(ErrorKind::RateUsedUp, text)
+        .with("retry_after_ms", wait_us.div_ceil(1_000).max(RETRY_MS_MIN))
 }
 
 /// The error for an operation that has not run in time.
 pub(super) fn late(seq: Seq, next: Seq) -> RpcError {
     if next < seq {
-        let text = format!("seq {seq} waits for its lane's seqs from {next} on, which have not run");
+        let text =
+            format!("seq {seq} waits for its lane's seqs from {next} on, which have not run");
         return RpcError::new(ErrorKind::Expired, text).with("next_seq", next);
     }
     let text = "the operation has not run in time; it may still run: send the same bytes again";
@@ -76,7 +83,11 @@ pub(super) fn paused() -> RpcError {
 }
 
 /// A getter's answer or error, for the viewer.
-pub(crate) fn answer_of(queried: &Queried, ordinal: u64, viewer: Option<Address>) -> Result<Vec<u8>, RpcError> {
+pub(crate) fn answer_of(
+    queried: &Queried,
+    ordinal: u64,
+    viewer: Option<Address>,
+) -> Result<Vec<u8>, RpcError> {
     queried.outcome.clone().map_err(|failure| match viewer {
         None if failure.kind == smt_ledger::objects::LOGIN_REQUIRED => {
             RpcError::new(ErrorKind::LoginRequired, failure.text).with("ordinal", ordinal)
@@ -113,22 +124,30 @@ pub(super) fn of_failure(failure: &Failure) -> RpcError {
 pub(super) fn unordered(why: &Unordered) -> RpcError {
     let text = why.to_string();
     match why {
-        Unordered::WrongNetwork { want, .. } => RpcError::new(ErrorKind::WrongNetwork, text).with("network", want),
+        Unordered::WrongNetwork { want, .. } => {
+            RpcError::new(ErrorKind::WrongNetwork, text).with("network", want)
+        }
         Unordered::UnknownObject => RpcError::new(ErrorKind::UnknownObject, text),
-        Unordered::SeqUsed { next, .. } => RpcError::new(ErrorKind::SeqUsed, text).with("next_seq", next),
+        Unordered::SeqUsed { next, .. } => {
+            RpcError::new(ErrorKind::SeqUsed, text).with("next_seq", next)
+        }
         Unordered::Forgotten => RpcError::new(ErrorKind::OutcomeUnknown, text),
         Unordered::NeverRan => RpcError::new(ErrorKind::OperationExpired, text),
         Unordered::ExpiresTooLate { .. } => RpcError::new(ErrorKind::ExpiresTooLate, text),
-        Unordered::SeqConflict { other, .. } => RpcError::new(ErrorKind::SeqConflict, text).with("other", other),
-        Unordered::SeqTooHigh { next, ahead, .. } => {
-            RpcError::new(ErrorKind::SeqTooHigh, text).with("next_seq", next).with("ahead_max", ahead)
+        Unordered::SeqConflict { other, .. } => {
+            RpcError::new(ErrorKind::SeqConflict, text).with("other", other)
         }
+        Unordered::SeqTooHigh { next, ahead, .. } => RpcError::new(ErrorKind::SeqTooHigh, text)
+            .with("next_seq", next)
+            .with("ahead_max", ahead),
         Unordered::Expired | Unordered::Overdue => RpcError::new(ErrorKind::Expired, text),
         Unordered::Unpaid(Unpaid { shortage, wait_us }) if shortage.is_rate() => {
             retry_later(&text, wait_us.unwrap_or(0))
         }
         Unordered::Unpaid(_) => RpcError::new(ErrorKind::NoGas, text),
-        Unordered::Overloaded { held } => RpcError::new(ErrorKind::Overloaded, text).with("held", held),
+        Unordered::Overloaded { held } => {
+            RpcError::new(ErrorKind::Overloaded, text).with("held", held)
+        }
         Unordered::NotVoting(_) => RpcError::new(ErrorKind::ShardUnavailable, text),
         other => RpcError::new(ErrorKind::Internal, other.to_string()),
     }

@@ -45,22 +45,39 @@ impl Log {
     }
 
     /// The operation at an ordinal. With `object`, as that object has seen it, and only if it has.
-    pub(super) fn operation_at(&self, ordinal: u64, object: Option<Address>) -> Option<OperationRecord> {
+    pub(super) fn operation_at(
+        &self,
+        ordinal: u64,
+        object: Option<Address>,
+    ) -> Option<OperationRecord> {
         let (entry, epoch) = self.entry(position_of(ordinal).0)?;
         let (_, item) = entry.numbered().find(|(found, _)| *found == ordinal)?;
-        self.operation_record(object.or(item.object())?, ordinal, item, entry.signed.header.dense.time_us, epoch)
+        self.operation_record(
+            object.or(item.object())?,
+            ordinal,
+            item,
+            entry.signed.header.dense.time_us,
+            epoch,
+        )
     }
 
-    /// Reads at most `limit` operations of an object from the log, between the ordinal `from` and the position `last`. Returns `None` if this
-    /// node lacks one of those entries.
-    pub(super) fn page(&self, object: Address, from: u64, last: u64, limit: usize) -> Option<schema::Operations> {
+    /// Reads at most `limit` operations of an object from the log, between the ordinal `from` and
+    /// the position `last`. Returns `None` if this node lacks one of those entries.
+    pub(super) fn page(
+        &self,
+        object: Address,
+        from: u64,
+        last: u64,
+        limit: usize,
+    ) -> Option<schema::Operations> {
         let (mut operations, mut next, mut bytes, mut scanned) = (Vec::new(), from, 0usize, 0u64);
         for position in position_of(from).0..=last {
             let (entry, epoch) = self.entry(position)?;
             let own = self.items_of(object, &entry).filter(|(ordinal, _)| *ordinal >= from);
             let time_us = entry.signed.header.dense.time_us;
-            for record in own.filter_map(|(ordinal, item)| self.operation_record(object, ordinal, item, time_us, epoch))
-            {
+            for record in own.filter_map(|(ordinal, item)| {
+                self.operation_record(object, ordinal, item, time_us, epoch)
+            }) {
                 if operations.len() >= limit || bytes >= PAGE_BYTES {
                     return Some(schema::Operations { operations, next: record.ordinal });
                 }
@@ -76,7 +93,8 @@ impl Log {
         Some(schema::Operations { operations, next: Decimal(next) })
     }
 
-    /// The last `limit` operations of an object among `ordinals`, newest first. It reads only entries that have one.
+    /// The last `limit` operations of an object among `ordinals`, newest first. It reads only
+    /// entries that have one.
     pub(super) fn page_back(
         &self,
         object: Address,
@@ -84,16 +102,27 @@ impl Log {
         limit: usize,
     ) -> Result<schema::Operations, RpcError> {
         let (mut operations, mut bytes, mut scanned) = (Vec::new(), 0usize, 0u64);
-        // The newest entry may have nothing within the range, and one more tells whether the page is the last.
+        // The newest entry may have nothing within the range, and one more tells whether the page
+        // is the last.
         let positions = self.positions(object, &ordinals, limit.saturating_add(2))?;
         // Older entries than one that is missing were deleted too.
         for (entry, epoch) in positions.into_iter().map_while(|position| self.entry(position)) {
-            let own = self.items_of(object, &entry).filter(|(ordinal, _)| ordinals.contains(ordinal));
+            let own =
+                self.items_of(object, &entry).filter(|(ordinal, _)| ordinals.contains(ordinal));
             for (ordinal, item) in Vec::from_iter(own).into_iter().rev() {
                 if operations.len() >= limit || bytes >= PAGE_BYTES || scanned >= SCAN_BYTES {
-                    return Ok(schema::Operations { operations, next: Decimal(ordinal.saturating_add(1)) });
+                    return Ok(schema::Operations {
+                        operations,
+                        next: Decimal(ordinal.saturating_add(1)),
+                    });
                 }
-                let record = self.operation_record(object, ordinal, item, entry.signed.header.dense.time_us, epoch);
+                let record = self.operation_record(
+                    object,
+                    ordinal,
+                    item,
+                    entry.signed.header.dense.time_us,
+                    epoch,
+                );
                 bytes = bytes.saturating_add(record.as_ref().map_or(0, OperationRecord::bytes));
                 operations.extend(record);
             }
@@ -102,8 +131,14 @@ impl Log {
         Ok(schema::Operations { operations, next: Decimal(0) })
     }
 
-    /// The last `limit` entries that overlap `ordinals` and have an operation of an object, newest first.
-    pub(super) fn positions(&self, object: Address, ordinals: &Range<u64>, limit: usize) -> Result<Vec<u64>, RpcError> {
+    /// The last `limit` entries that overlap `ordinals` and have an operation of an object, newest
+    /// first.
+    pub(super) fn positions(
+        &self,
+        object: Address,
+        ordinals: &Range<u64>,
+        limit: usize,
+    ) -> Result<Vec<u64>, RpcError> {
         let Some(last) = ordinals.clone().next_back() else { return Ok(Vec::new()) };
         let [first, end] = [position_of(ordinals.start).0, position_of(last).0.saturating_add(1)]
             .map(|position| stored::object_log_key(&object, position));
@@ -113,16 +148,25 @@ impl Log {
             Order::Descending,
             limit,
         );
-        Ok(rows.map_err(store_error)?.iter().filter_map(|(key, _)| stored::number_of(key)).collect())
+        Ok(rows
+            .map_err(store_error)?
+            .iter()
+            .filter_map(|(key, _)| stored::number_of(key))
+            .collect())
     }
 
     /// The items of an entry that have called an object, with their ordinals.
-    fn items_of<'a>(&self, object: Address, entry: &'a Entry) -> impl Iterator<Item = (u64, &'a Item)> + use<'a> {
+    fn items_of<'a>(
+        &self,
+        object: Address,
+        entry: &'a Entry,
+    ) -> impl Iterator<Item = (u64, &'a Item)> + use<'a> {
         let ordinals = stored::object_log(&self.reader(), &object, entry.signed.header.position);
         entry.numbered().filter(move |(ordinal, _)| ordinals.binary_search(ordinal).is_ok())
     }
 
-    /// An item with its outcome, as `object` has seen it; `None` if it has not run at this ordinal, or has not called that object.
+    /// An item with its outcome, as `object` has seen it; `None` if it has not run at this ordinal,
+    /// or has not called that object.
     fn operation_record(
         &self,
         object: Address,
@@ -131,13 +175,16 @@ impl Log {
         time_us: u64,
         epoch: Option<Epoch>,
     ) -> Option<OperationRecord> {
-        let (reader, text) = (self.reader(), |address: &Address| smt_api::convert::address_text(address, self.hrp));
+        let (reader, text) =
+            (self.reader(), |address: &Address| smt_api::convert::address_text(address, self.hrp));
         let (id, mut outcome) = stored::outcome_at(&reader, ordinal, item)?;
-        let Notes { mut events, mut log, mut sent, calls, due, mut gas } = stored::notes(&reader, &id);
+        let Notes { mut events, mut log, mut sent, calls, due, mut gas } =
+            stored::notes(&reader, &id);
         let (mut lane, mut credit, mut payer) = (None, None, None);
         let (origin, caller, seq, method, arguments) = match (item, &due) {
             _ if item.object() != Some(object) => {
-                let NestedCall { caller, method, .. } = calls.into_iter().find(|call| call.object == object)?;
+                let NestedCall { caller, method, .. } =
+                    calls.into_iter().find(|call| call.object == object)?;
                 events.retain(|(by, ..)| *by == object);
                 sent.retain(|sent| sent.payer == object);
                 (log, outcome, gas) = (String::new(), Ok(Vec::new()), 0);
@@ -146,7 +193,13 @@ impl Log {
             (Item::Operation(SignedOperation { operation, .. }), _) => {
                 lane = Some(Decimal(operation.lane));
                 payer = (operation.payer == Payer::Caller).then_some(schema::Payer::Caller);
-                (Origin::Signed, operation.caller.address(), operation.seq.0, operation.method, &*operation.arguments)
+                (
+                    Origin::Signed,
+                    operation.caller.address(),
+                    operation.seq.0,
+                    operation.method,
+                    &*operation.arguments,
+                )
             }
             (Item::Due { call, .. }, Some(DueCall { method, arguments, credit: cause })) => {
                 credit = cause.as_ref();
@@ -156,12 +209,22 @@ impl Log {
                     Some(_) => Origin::Payment,
                     None => Origin::Schedule,
                 };
-                (origin, credit.map_or(object, |credit| credit.payer), *call, *method, arguments.as_slice())
+                (
+                    origin,
+                    credit.map_or(object, |credit| credit.payer),
+                    *call,
+                    *method,
+                    arguments.as_slice(),
+                )
             }
             _ => return None,
         };
         let (answer, error) = answer_or_error(outcome, ordinal);
-        let event = |(by, name, value)| schema::ObjectEvent { object: text(&by), name, value: HexBytes(value) };
+        let event = |(by, name, value)| schema::ObjectEvent {
+            object: text(&by),
+            name,
+            value: HexBytes(value),
+        };
         let one_sent = |credit: &Credit| schema::Sent {
             id: credit.payment.into(),
             from: text(&credit.payer),
@@ -171,7 +234,11 @@ impl Log {
             reply: credit.is_reply().then_some(true),
         };
         let cause = |credit: &Credit| {
-            if credit.is_reply() { PaymentId::of_message(&object, credit.seq) } else { credit.payment }
+            if credit.is_reply() {
+                PaymentId::of_message(&object, credit.seq)
+            } else {
+                credit.payment
+            }
         };
         Some(OperationRecord {
             id: id.0.into(),
@@ -190,7 +257,9 @@ impl Log {
             events: (!events.is_empty()).then(|| events.into_iter().map(event).collect()),
             log: (!log.is_empty()).then(|| log.lines().map(str::to_owned).collect()),
             cause: credit.map(|credit| cause(credit).into()),
-            amount: credit.filter(|credit| credit.has_money()).map(|credit| Decimal(credit.amount.0)),
+            amount: credit
+                .filter(|credit| credit.has_money())
+                .map(|credit| Decimal(credit.amount.0)),
             sent: (!sent.is_empty()).then(|| sent.iter().map(one_sent).collect()),
             gas: (gas > 0).then_some(Decimal(gas)),
             payer,
@@ -199,10 +268,17 @@ impl Log {
 }
 
 fn bytes_of(entry: &Entry) -> u64 {
-    entry.items.iter().map(|item| Cost::of_listing(item).bytes).fold(ENTRY_BYTES, u64::saturating_add)
+    entry
+        .items
+        .iter()
+        .map(|item| Cost::of_listing(item).bytes)
+        .fold(ENTRY_BYTES, u64::saturating_add)
 }
 
-fn answer_or_error(outcome: smt_types::operation::Outcome, ordinal: u64) -> (Option<HexBytes>, Option<RpcError>) {
+fn answer_or_error(
+    outcome: smt_types::operation::Outcome,
+    ordinal: u64,
+) -> (Option<HexBytes>, Option<RpcError>) {
     match outcome {
         Ok(answer) => (Some(HexBytes(answer)), None),
         Err(failure) => (None, Some(failed(&failure, ordinal))),

@@ -1,9 +1,10 @@
 //! Shares each sponsor's rate for guests among clients.
 //!
-//! A client is admitted only while the gas that it has lately cost a sponsor is within the guests' *headroom*, which is what their allowance
-//! has beyond one call. The more a client takes, the less headroom is left, so it is stopped before the rate is used up. A client that is
-//! alone still gets the whole rate in the long run. Switches share their buffers in this way (Choudhury and Hahne, "Dynamic queue length
-//! thresholds for shared-memory packet switches", 1998).
+//! A client is admitted only while the gas that it has lately cost a sponsor is within the guests'
+//! *headroom*, which is what their allowance has beyond one call. The more a client takes, the less
+//! headroom is left, so it is stopped before the rate is used up. A client that is alone still gets
+//! the whole rate in the long run. Switches share their buffers in this way (Choudhury and Hahne,
+//! "Dynamic queue length thresholds for shared-memory packet switches", 1998).
 
 use crate::clients::Party;
 use smt_types::Address;
@@ -11,8 +12,8 @@ use smt_types::gas::BURST_SECONDS;
 use std::collections::HashMap;
 use std::time::Instant;
 
-/// A table with so many rows is emptied. That gives a greedy client one more burst, whereas a table that stayed full would lock new clients
-/// out.
+/// A table with so many rows is emptied. That gives a greedy client one more burst, whereas a table
+/// that stayed full would lock new clients out.
 const ROWS_MAX: usize = 100_000;
 
 /// The gas that each party has lately cost each sponsor, and when that was computed.
@@ -21,14 +22,26 @@ pub(super) struct Usage(HashMap<(Address, Party), (f64, Instant)>);
 
 impl Usage {
     /// Whether each of a client's parties is within its multiple of the headroom.
-    pub(super) fn admits(&self, sponsor: Address, parties: &[(Party, u32)], headroom: u64, now: Instant) -> bool {
-        parties
-            .iter()
-            .all(|(party, times)| self.gas(sponsor, *party, now).floor() <= headroom as f64 * f64::from(*times))
+    pub(super) fn admits(
+        &self,
+        sponsor: Address,
+        parties: &[(Party, u32)],
+        headroom: u64,
+        now: Instant,
+    ) -> bool {
+        parties.iter().all(|(party, times)| {
+            self.gas(sponsor, *party, now).floor() <= headroom as f64 * f64::from(*times)
+        })
     }
 
     /// Counts a call that has been admitted.
-    pub(super) fn add(&mut self, sponsor: Address, parties: &[(Party, u32)], gas: u64, now: Instant) {
+    pub(super) fn add(
+        &mut self,
+        sponsor: Address,
+        parties: &[(Party, u32)],
+        gas: u64,
+        now: Instant,
+    ) {
         if self.0.len() >= ROWS_MAX {
             self.0.clear();
         }
@@ -53,13 +66,15 @@ mod tests {
     const RATE: u64 = 4_000_000;
     const CALL: u64 = 100_000;
 
-    /// A flooder calls a hundred times in each tenth of a second, and an honest client once. Returns how many calls of each are admitted in a
-    /// minute.
+    /// A flooder calls a hundred times in each tenth of a second, and an honest client once.
+    /// Returns how many calls of each are admitted in a minute.
     fn contest(flooder: impl Fn(u64) -> Vec<(Party, u32)>, honest: &[(Party, u32)]) -> [u64; 2] {
-        let (mut usage, start, mut debt, mut admitted) = (Usage::default(), Instant::now(), 0u64, [0; 2]);
+        let (mut usage, start, mut debt, mut admitted) =
+            (Usage::default(), Instant::now(), 0u64, [0; 2]);
         for tick in 0..600 {
             let now = start + Duration::from_millis(100 * tick);
-            let calls = (0..100).map(|call| (0, flooder(100 * tick + call))).chain([(1, honest.to_vec())]);
+            let calls =
+                (0..100).map(|call| (0, flooder(100 * tick + call))).chain([(1, honest.to_vec())]);
             for (who, parties) in calls {
                 let headroom = (BURST_SECONDS * RATE).checked_sub(debt);
                 if headroom.is_some_and(|headroom| usage.admits(SPONSOR, &parties, headroom, now)) {
@@ -95,7 +110,9 @@ mod tests {
         (0..=ROWS_MAX as u64).for_each(|party| usage.add(SPONSOR, &[(party, 1)], CALL, now));
         assert!(usage.0.len() <= ROWS_MAX);
         let last = [(ROWS_MAX as u64, 1)];
-        assert!(!usage.admits(SPONSOR, &last, 0, now) && usage.admits(Address([2; 32]), &last, 0, now));
+        assert!(
+            !usage.admits(SPONSOR, &last, 0, now) && usage.admits(Address([2; 32]), &last, 0, now)
+        );
         assert!(usage.admits(SPONSOR, &last, 0, now + Duration::from_secs(120)));
     }
 }

@@ -1,4 +1,5 @@
-//! Answers questions about the accounts of this shard: their balances, their histories, and the payments that were credited to them.
+//! Answers questions about the accounts of this shard: their balances, their histories, and the
+//! payments that were credited to them.
 
 use crate::context;
 use crate::node::{Node, reading};
@@ -32,7 +33,10 @@ pub(crate) struct Accounts {
 }
 
 impl Accounts {
-    pub(crate) async fn get_account(&self, params: schema::ByAddress) -> Result<schema::Account, RpcError> {
+    pub(crate) async fn get_account(
+        &self,
+        params: schema::ByAddress,
+    ) -> Result<schema::Account, RpcError> {
         let address = self.node.address(&params.address)?;
         let hrp = self.node.view.hrp();
         let found = self.node.ask(move |replica, _| {
@@ -45,7 +49,9 @@ impl Accounts {
         let live = match live {
             Some(live) => live,
             // An object's account is deleted while it is empty.
-            None if !incoming.is_empty() || address.is_object() => smt_consensus::ports::LiveAccount::default(),
+            None if !incoming.is_empty() || address.is_object() => {
+                smt_consensus::ports::LiveAccount::default()
+            }
             None => {
                 let text = format!("{} has never received a payment", address.to_bech32(hrp));
                 return Err(RpcError::new(ErrorKind::UnknownAccount, text));
@@ -78,9 +84,13 @@ impl Accounts {
 
     /// Fails on a node whose operator has turned account histories off.
     pub(super) fn check_histories(&self) -> Result<(), RpcError> {
-        let text = "this node keeps no account histories (`account_histories` is false), and has found no replica of the shard that \
-                    does; ask an endpoint that keeps them";
-        if self.node.handle.has_histories { Ok(()) } else { Err(RpcError::new(ErrorKind::NotAvailable, text)) }
+        let text = "this node keeps no account histories (`account_histories` is false), and has \
+                    found no replica of the shard that does; ask an endpoint that keeps them";
+        if self.node.handle.has_histories {
+            Ok(())
+        } else {
+            Err(RpcError::new(ErrorKind::NotAvailable, text))
+        }
     }
 
     /// The first epoch from which on the store's rows of histories have no gaps.
@@ -96,11 +106,12 @@ impl Accounts {
         HistoryReader::new(&reader).entry(&key, &value).map(|row| row.id)
     }
 
-    /// The epoch of the payer's last payment up to a slot, or 0 if its history has none. `None` if `reads` are used up.
+    /// The epoch of the payer's last payment up to a slot, or 0 if its history has none. `None` if
+    /// `reads` are used up.
     ///
-    /// An account's payments are in cuts in the order of their seqs, so a binary search finds the cut. It takes some
-    /// twenty reads, and one more for each epoch on the way in which the account only received payments. Each takes one
-    /// of `reads`.
+    /// An account's payments are in cuts in the order of their seqs, so a binary search finds the
+    /// cut. It takes some twenty reads, and one more for each epoch on the way in which the account
+    /// only received payments. Each takes one of `reads`.
     pub(super) fn last_paid_in(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<Epoch> {
         let (reader, payer) = (self.node.committed(), slot.payer);
         // Epoch and seq of the first payment from `epoch` on, unless that comes at `end` or later.
@@ -109,7 +120,8 @@ impl Accounts {
                 reads.next()?;
                 let from = stored::paid_key(&payer, Epoch(epoch), Seq(0));
                 let rows = reader.range(Column::History, &payer.0, &from, 1);
-                let Some((found, is_out, number)) = rows.first().and_then(|(key, _)| stored::read_history_key(key))
+                let Some((found, is_out, number)) =
+                    rows.first().and_then(|(key, _)| stored::read_history_key(key))
                 else {
                     break;
                 };
@@ -129,7 +141,8 @@ impl Accounts {
         Some(Epoch(low))
     }
 
-    /// Waits until the histories include all decided cuts: a fraction of a second at most. Returns the newest cut that they include.
+    /// Waits until the histories include all decided cuts: a fraction of a second at most. Returns
+    /// the newest cut that they include.
     pub(super) async fn until_indexed(&self) -> Result<Epoch, RpcError> {
         let ask = || self.node.ask(|replica, _| (replica.decided(), replica.indexed()));
         let (decided, mut indexed) = ask().await?;
@@ -140,7 +153,8 @@ impl Accounts {
         Ok(indexed)
     }
 
-    /// The epoch whose cut credited a payment from another shard, if any. It also searches the archive.
+    /// The epoch whose cut credited a payment from another shard, if any. It also searches the
+    /// archive.
     pub(crate) async fn credited_epoch(&self, id: &PaymentId) -> Option<Epoch> {
         if let Some(epoch) = self.credited_epochs(BTreeSet::from([*id])).await.remove(id) {
             return Some(epoch);
@@ -149,12 +163,19 @@ impl Accounts {
         matches!(record, Record::Credit(_)).then_some(epoch)
     }
 
-    /// The epochs whose cuts credited payments from other shards. Payments without a credit are left out.
-    pub(crate) async fn credited_epochs(&self, ids: BTreeSet<PaymentId>) -> BTreeMap<PaymentId, Epoch> {
+    /// The epochs whose cuts credited payments from other shards. Payments without a credit are
+    /// left out.
+    pub(crate) async fn credited_epochs(
+        &self,
+        ids: BTreeSet<PaymentId>,
+    ) -> BTreeMap<PaymentId, Epoch> {
         // Ask the core first: what it has indexed by then is in the store.
         let wanted = ids.clone();
         let asked = self.node.ask(move |replica, _| {
-            wanted.into_iter().filter_map(|id| Some((id, replica.credited_unindexed(&id)?))).collect()
+            wanted
+                .into_iter()
+                .filter_map(|id| Some((id, replica.credited_unindexed(&id)?)))
+                .collect()
         });
         // If the core is too busy to answer, the store still has all but the newest credits.
         let mut found: BTreeMap<_, _> = asked.await.unwrap_or_default();
@@ -165,15 +186,20 @@ impl Accounts {
         found
     }
 
-    /// Waits until payments to accounts of this shard are credited. Returns the epochs, `None` for those not credited
-    /// before the deadline.
+    /// Waits until payments to accounts of this shard are credited. Returns the epochs, `None` for
+    /// those not credited before the deadline.
     pub(crate) async fn wait_credited(&self, ids: &[PaymentId]) -> Vec<Option<Decimal<u64>>> {
-        let (watch, ticket) = self.node.handle.events.watches.open(ids.iter().copied(), Stage::Credited);
+        let (watch, ticket) =
+            self.node.handle.events.watches.open(ids.iter().copied(), Stage::Credited);
         // The watch is open, so a credit is either found here or reported to it later.
         let found = self.credited_epochs(ids.iter().copied().collect()).await;
-        let credited = |epoch: &Epoch| Reached { stage: Stage::Credited, epoch: Some(*epoch), final_at: None };
-        ticket.start(ids.iter().map(|id| Ok(found.get(id).map_or(Stage::Received.into(), credited))));
-        let epoch = |progress: Progress| progress.ok().filter(|reached| reached.stage == Stage::Credited)?.epoch;
+        let credited =
+            |epoch: &Epoch| Reached { stage: Stage::Credited, epoch: Some(*epoch), final_at: None };
+        ticket
+            .start(ids.iter().map(|id| Ok(found.get(id).map_or(Stage::Received.into(), credited))));
+        let epoch = |progress: Progress| {
+            progress.ok().filter(|reached| reached.stage == Stage::Credited)?.epoch
+        };
         let progress = watch.wait(context::deadline()).await.into_iter().flatten();
         progress.map(|progress| epoch(progress).map(|epoch| Decimal(epoch.0))).collect()
     }

@@ -28,9 +28,11 @@ impl BatchRecord {
         Some(BatchRecord { batch, applied, tree: OnceLock::new() })
     }
 
-    /// The records of payment `index` that result in the earliest epoch, by replica; `None` without a quorum.
+    /// The records of payment `index` that result in the earliest epoch, by replica; `None` without
+    /// a quorum.
     fn parts(&self, index: u16, quorum: usize) -> Option<Vec<&Applied>> {
-        let mut parts: Vec<&Applied> = self.applied.iter().filter(|applied| applied.bits.get(index)).collect();
+        let mut parts: Vec<&Applied> =
+            self.applied.iter().filter(|applied| applied.bits.get(index)).collect();
         // With more signatures than needed, use those with the earliest epochs.
         parts.sort_by_key(|part| (part.open_epoch, part.replica));
         parts.truncate(quorum);
@@ -49,8 +51,9 @@ impl BatchRecord {
     /// The receipt of the payment at `index`, without hand-overs.
     pub(crate) fn receipt(&self, index: u16, quorum: usize) -> Option<Receipt> {
         let payment = self.batch.payments.get(usize::from(index))?.clone();
-        let tree =
-            self.tree.get_or_init(|| BatchTree::of(self.batch.payments.iter().map(SignedPayment::leaf).collect()));
+        let tree = self.tree.get_or_init(|| {
+            BatchTree::of(self.batch.payments.iter().map(SignedPayment::leaf).collect())
+        });
         let path = tree.as_ref()?.path(index)?;
         let parts = self.parts(index, quorum)?.into_iter().map(|applied| AppliedPart {
             replica: applied.replica,
@@ -59,7 +62,13 @@ impl BatchRecord {
             signature: applied.signature,
         });
         let applied = Bounded::truncated(parts.collect());
-        Some(Receipt { header: self.batch.header.clone(), payment, path, applied, hand_overs: Bounded::default() })
+        Some(Receipt {
+            header: self.batch.header.clone(),
+            payment,
+            path,
+            applied,
+            hand_overs: Bounded::default(),
+        })
     }
 }
 
@@ -74,7 +83,8 @@ impl Batches {
     }
 }
 
-/// Batches that have just become final. The calls that wait for one of them share one reading of it.
+/// Batches that have just become final. The calls that wait for one of them share one reading of
+/// it.
 pub(crate) struct Fresh(Cache<Arc<BatchRecord>>);
 
 impl Fresh {
@@ -82,7 +92,8 @@ impl Fresh {
         Fresh(Cache::new(FRESH_MAX))
     }
 
-    /// The receipt of the payment at a position. The batch is read again if it lacked records when it was read.
+    /// The receipt of the payment at a position. The batch is read again if it lacked records when
+    /// it was read.
     pub(crate) fn receipt(
         &self,
         reader: &dyn Reader,

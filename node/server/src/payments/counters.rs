@@ -27,7 +27,10 @@ impl Tally {
 
     /// Counts the results of a call.
     pub(crate) fn count(&self, outcomes: &[Outcome]) {
-        self.add(outcomes.len(), outcomes.iter().filter_map(|outcome| Some(outcome.as_ref().err()?.kind)));
+        self.add(
+            outcomes.len(),
+            outcomes.iter().filter_map(|outcome| Some(outcome.as_ref().err()?.kind)),
+        );
     }
 
     /// Number of payments received, and of those refused by kind of error.
@@ -40,7 +43,8 @@ impl Tally {
     fn add(&self, received: usize, refused: impl Iterator<Item = ErrorKind>) {
         // The totals are valid even after a panic.
         let mut totals = lock(&self.0);
-        totals.received = totals.received.saturating_add(u64::try_from(received).unwrap_or(u64::MAX));
+        totals.received =
+            totals.received.saturating_add(u64::try_from(received).unwrap_or(u64::MAX));
         for kind in refused {
             let count = totals.refused.entry(kind).or_default();
             *count = count.saturating_add(1);

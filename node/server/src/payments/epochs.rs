@@ -23,16 +23,25 @@ const EPOCHS_MAX: usize = 256;
 /// Answers `smt_getEpochs` from this node's store and archive.
 pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<EpochRows, RpcError> {
     let first = params.epoch.0;
-    let empty = EpochRows { next_epoch: params.epoch, next_skip: params.skip.unwrap_or(0), ..EpochRows::default() };
-    let Ok(last) = tokio::time::timeout_at(context::deadline(), until_certified(node, first)).await else {
+    let empty = EpochRows {
+        next_epoch: params.epoch,
+        next_skip: params.skip.unwrap_or(0),
+        ..EpochRows::default()
+    };
+    let Ok(last) = tokio::time::timeout_at(context::deadline(), until_certified(node, first)).await
+    else {
         return node.check_fresh().map(|()| empty);
     };
     let (handle, genesis) = (node.handle.clone(), node.view.genesis.clone());
-    let page = getters::run(Turn::Epochs, move || read(&handle.past, &genesis, Span { first, last }, empty)).await?;
+    let page = getters::run(Turn::Epochs, move || {
+        read(&handle.past, &genesis, Span { first, last }, empty)
+    })
+    .await?;
     page.map_err(|error| match error {
-        ArchiveError::Missing(_) => {
-            node::pruned(&format!("this node does not have epoch {first}"), first_readable(&node.handle.past))
-        }
+        ArchiveError::Missing(_) => node::pruned(
+            &format!("this node does not have epoch {first}"),
+            first_readable(&node.handle.past),
+        ),
         other => node::archive_error(other),
     })
 }
@@ -46,7 +55,13 @@ fn first_readable(past: &Past) -> Epoch {
 async fn until_certified(node: &Node, epoch: u64) -> u64 {
     loop {
         let mut headers = node.handle.events.headers();
-        if let Some(newest) = node.handle.past.in_store().last().map(|run| *run.end()).filter(|newest| *newest >= epoch)
+        if let Some(newest) = node
+            .handle
+            .past
+            .in_store()
+            .last()
+            .map(|run| *run.end())
+            .filter(|newest| *newest >= epoch)
         {
             return newest;
         }
@@ -56,7 +71,12 @@ async fn until_certified(node: &Node, epoch: u64) -> u64 {
 }
 
 /// Adds the rows of `span` to a page that points to its first epoch.
-fn read(past: &Past, genesis: &Genesis, span: Span, mut page: EpochRows) -> Result<EpochRows, ArchiveError> {
+fn read(
+    past: &Past,
+    genesis: &Genesis,
+    span: Span,
+    mut page: EpochRows,
+) -> Result<EpochRows, ArchiveError> {
     let mut bytes = 0usize;
     for epoch in span.epochs().take(EPOCHS_MAX) {
         let decided = match past.read(epoch) {
@@ -69,7 +89,9 @@ fn read(past: &Past, genesis: &Genesis, span: Span, mut page: EpochRows) -> Resu
             if bytes >= PAGE_BYTES {
                 return Ok(page);
             }
-            bytes = bytes.saturating_add(ROW_BYTES).saturating_add(add(&mut page, row).saturating_mul(2));
+            bytes = bytes
+                .saturating_add(ROW_BYTES)
+                .saturating_add(add(&mut page, row).saturating_mul(2));
             page.next_skip = page.next_skip.saturating_add(1);
         }
         (page.next_epoch, page.next_skip) = (Decimal(epoch.saturating_add(1)), 0);

@@ -1,4 +1,5 @@
-//! Pages through the history of an account. Recent epochs come from the store, and older ones from the archive.
+//! Pages through the history of an account. Recent epochs come from the store, and older ones from
+//! the archive.
 
 use super::accounts::Accounts;
 use crate::getters::{self, Turn};
@@ -15,7 +16,8 @@ use smt_replica::past::Past;
 use smt_store::{Column, KeyRange, Order};
 use smt_types::{Address, Epoch, Seq};
 
-/// A page ends early once it has read so many records of the archive, which takes some tenths of a second.
+/// A page ends early once it has read so many records of the archive, which takes some tenths of a
+/// second.
 const ARCHIVE_RECORDS_MAX: u64 = 100_000;
 
 /// A request for a page. The keys are those of [`Column::History`], which are also the cursors.
@@ -73,7 +75,9 @@ impl Query {
         let span = span.within(Span { first: epoch_of(&self.after), last: epoch_of(&self.before) });
         // The epoch of the cursor may have nothing left, so one more is needed to fill the page.
         let (mut page, mut records, most) = (Page::default(), 0u64, self.limit.saturating_add(1));
-        for (epoch, count) in past.epochs_of(&self.address, span, self.order, most).into_iter().zip(1..) {
+        for (epoch, count) in
+            past.epochs_of(&self.address, span, self.order, most).into_iter().zip(1..)
+        {
             let decided = past.read(epoch).map_err(node::archive_error)?;
             let mut entries = history::archived(&decided, &self.address);
             entries.retain(|(key, _)| self.after < *key && *key < self.before);
@@ -85,7 +89,8 @@ impl Query {
                 }
             };
             records = records.saturating_add(decided.transactions.root().count.into());
-            let is_enough = (records >= ARCHIVE_RECORDS_MAX && !entries.is_empty()) || count == most;
+            let is_enough =
+                (records >= ARCHIVE_RECORDS_MAX && !entries.is_empty()) || count == most;
             page = page.followed_by(Page { entries, stop: is_enough.then_some(end) }, self.limit);
             if page.stop.is_some() {
                 break;
@@ -102,9 +107,11 @@ impl Accounts {
     ) -> Result<schema::History, RpcError> {
         let address = self.node.address(&params.address)?;
         self.check_histories()?;
-        // Rows of a later cut may be written in part, and a client that follows the account would skip the others.
+        // Rows of a later cut may be written in part, and a client that follows the account would
+        // skip the others.
         let indexed = self.until_indexed().await?.0;
-        let before = params.before.as_deref().map(|text| cursor(&address, "before", text)).transpose()?;
+        let before =
+            params.before.as_deref().map(|text| cursor(&address, "before", text)).transpose()?;
         let after = params.after.as_deref().filter(|text| !text.is_empty());
         let after = after.map(|text| cursor(&address, "after", text)).transpose()?;
         self.check_lead(after.as_deref().map_or(0, epoch_of), indexed)?;
@@ -122,16 +129,25 @@ impl Accounts {
             return Err(node::pruned("older payments were deleted here", first));
         }
         if after.as_ref().is_some_and(|key| epoch_of(key) < first.0) {
-            return Err(node::pruned("payments after this cursor may have been deleted here", first));
+            return Err(node::pruned(
+                "payments after this cursor may have been deleted here",
+                first,
+            ));
         }
-        let page =
-            self.add_archive(&query, recent, Span { first: first.0, last: stored_from.0.saturating_sub(1) }).await?;
+        let page = self
+            .add_archive(
+                &query,
+                recent,
+                Span { first: first.0, last: stored_from.0.saturating_sub(1) },
+            )
+            .await?;
         let next = match query.order {
             Order::Descending => page.stop,
             // The cursor may come from a node that is ahead of this one.
             Order::Ascending => page.stop.or_else(|| Some(last_key(&address, indexed))).max(after),
         };
-        let entries = page.entries.into_iter().map(|(key, entry)| self.for_client(&key, entry)).collect();
+        let entries =
+            page.entries.into_iter().map(|(key, entry)| self.for_client(&key, entry)).collect();
         Ok(schema::History {
             entries,
             next: next.map(hex::encode),
@@ -139,11 +155,15 @@ impl Accounts {
         })
     }
 
-    /// No honest node is far ahead of one that is not behind. Without an error, a client with such a cursor would wait for ever.
+    /// No honest node is far ahead of one that is not behind. Without an error, a client with such
+    /// a cursor would wait for ever.
     fn check_lead(&self, cursor: u64, indexed: u64) -> Result<(), RpcError> {
         let lead = cursor.saturating_sub(indexed);
         if lead > 10 && lead.saturating_mul(self.node.view.genesis.epoch_ms.into()) > 60_000 {
-            return Err(RpcError::new(ErrorKind::InvalidParams, "`after` is a cursor of an epoch that has not come"));
+            return Err(RpcError::new(
+                ErrorKind::InvalidParams,
+                "`after` is a cursor of an epoch that has not come",
+            ));
         }
         Ok(())
     }
@@ -152,36 +172,56 @@ impl Accounts {
     fn read_store(&self, query: &Query) -> Result<(Page, Epoch), RpcError> {
         let lowest = first_key(&query.address, self.first_in_store().0);
         let range = KeyRange::all().after(&query.after).from(&lowest).before(&query.before);
-        let rows =
-            self.node.handle.store().scan(Column::History, &range, query.order, query.limit).map_err(store_error)?;
+        let rows = self
+            .node
+            .handle
+            .store()
+            .scan(Column::History, &range, query.order, query.limit)
+            .map_err(store_error)?;
         let committed = self.node.committed();
         let mut reader = HistoryReader::new(&committed);
-        let mut entries: Vec<_> =
-            rows.iter().filter_map(|(key, value)| Some((key.clone(), reader.entry(key, value)?))).collect();
+        let mut entries: Vec<_> = rows
+            .iter()
+            .filter_map(|(key, value)| Some((key.clone(), reader.entry(key, value)?)))
+            .collect();
         // Some may have been deleted while they were read.
         let first = self.first_in_store();
         entries.retain(|(key, _)| epoch_of(key) >= first.0);
         let stop = rows.last().filter(|_| rows.len() == query.limit).map(|(key, _)| key.clone());
         let stop = match query.order {
             Order::Descending => stop.filter(|key| epoch_of(key) >= first.0),
-            Order::Ascending => stop.map(|key| key.max(last_key(&query.address, first.0.saturating_sub(1)))),
+            Order::Ascending => {
+                stop.map(|key| key.max(last_key(&query.address, first.0.saturating_sub(1))))
+            }
         };
         Ok((Page { entries, stop }, first))
     }
 
     /// Completes a page of the store with the epochs of `older`, which only the archive has.
-    async fn add_archive(&self, query: &Query, recent: Page, older: Span) -> Result<Page, RpcError> {
+    async fn add_archive(
+        &self,
+        query: &Query,
+        recent: Page,
+        older: Span,
+    ) -> Result<Page, RpcError> {
         let is_descending = query.order == Order::Descending;
-        let is_needed =
-            older.last >= older.first.max(epoch_of(&query.after)).max(1) && !(is_descending && recent.stop.is_some());
+        let is_needed = older.last >= older.first.max(epoch_of(&query.after)).max(1)
+            && !(is_descending && recent.stop.is_some());
         if !is_needed {
             return Ok(recent);
         }
         let taken = if is_descending { recent.entries.len() } else { 0 };
-        let (rest, handle) =
-            (Query { limit: query.limit.saturating_sub(taken), ..query.clone() }, self.node.handle.clone());
-        let old = getters::run(Turn::Archive, move || rest.read_archive(&handle.past, older)).await??;
-        Ok(if is_descending { recent.followed_by(old, query.limit) } else { old.followed_by(recent, query.limit) })
+        let (rest, handle) = (
+            Query { limit: query.limit.saturating_sub(taken), ..query.clone() },
+            self.node.handle.clone(),
+        );
+        let old =
+            getters::run(Turn::Archive, move || rest.read_archive(&handle.past, older)).await??;
+        Ok(if is_descending {
+            recent.followed_by(old, query.limit)
+        } else {
+            old.followed_by(recent, query.limit)
+        })
     }
 
     fn for_client(&self, key: &[u8], entry: HistoryEntry) -> schema::HistoryEntry {
@@ -211,9 +251,13 @@ impl Accounts {
 
 /// The key in the parameter `name`.
 fn cursor(address: &Address, name: &str, text: &str) -> Result<Vec<u8>, RpcError> {
-    let key =
-        hex::decode(text).ok().filter(|key| key.starts_with(&address.0) && stored::read_history_key(key).is_some());
+    let key = hex::decode(text)
+        .ok()
+        .filter(|key| key.starts_with(&address.0) && stored::read_history_key(key).is_some());
     key.ok_or_else(|| {
-        RpcError::new(ErrorKind::InvalidParams, format!("`{name}` is no cursor of this account's history"))
+        RpcError::new(
+            ErrorKind::InvalidParams,
+            format!("`{name}` is no cursor of this account's history"),
+        )
     })
 }

@@ -1,4 +1,5 @@
-//! Looks up payments by id. Those of this shard take one query to the core and one read per batch, and others a search.
+//! Looks up payments by id. Those of this shard take one query to the core and one read per batch,
+//! and others a search.
 
 use super::accounts::Accounts;
 use crate::convert::{self, hex32};
@@ -56,17 +57,26 @@ pub(crate) struct Lookup {
 
 impl Lookup {
     /// A payment's record, from this node or from those that `search` names.
-    pub(crate) async fn find(&self, id: Hex32, search: Search) -> Result<schema::Transaction, RpcError> {
+    pub(crate) async fn find(
+        &self,
+        id: Hex32,
+        search: Search,
+    ) -> Result<schema::Transaction, RpcError> {
         let params = &schema::ById { id };
-        let mut failure = match self.node.guard::<GetTransaction>(self.get_transaction(params.clone())).await {
-            Err(error) if error.kind == ErrorKind::Pruned => error,
-            Err(error) if matches!(error.kind, ErrorKind::UnknownTransaction | ErrorKind::Behind) => {
-                let text = format!("no shard knows payment {id}{}", self.forwarder.homes.caveat());
-                RpcError::new(ErrorKind::UnknownTransaction, text)
-            }
-            answer => return answer,
-        };
-        // A node that does not answer may have the payment, and one that has deleted payments may have had it.
+        let mut failure =
+            match self.node.guard::<GetTransaction>(self.get_transaction(params.clone())).await {
+                Err(error) if error.kind == ErrorKind::Pruned => error,
+                Err(error)
+                    if matches!(error.kind, ErrorKind::UnknownTransaction | ErrorKind::Behind) =>
+                {
+                    let text =
+                        format!("no shard knows payment {id}{}", self.forwarder.homes.caveat());
+                    RpcError::new(ErrorKind::UnknownTransaction, text)
+                }
+                answer => return answer,
+            };
+        // A node that does not answer may have the payment, and one that has deleted payments may
+        // have had it.
         let worse = |failure: RpcError, error: RpcError| match error.kind {
             ErrorKind::Pruned if failure.kind == ErrorKind::UnknownTransaction => error,
             ErrorKind::Pruned | ErrorKind::UnknownTransaction => failure,
@@ -79,13 +89,20 @@ impl Lookup {
                 .await
                 .inspect(|_| self.forwarder.homes.note(&id.0, shard))
         };
-        match self.forwarder.search(self.forwarder.homes.of(&id.0), |shard| Box::pin(ask(shard))).await {
+        match self
+            .forwarder
+            .search(self.forwarder.homes.of(&id.0), |shard| Box::pin(ask(shard)))
+            .await
+        {
             Ok(found) => return Ok(found),
             Err(errors) => failure = errors.into_iter().fold(failure, worse),
         }
         if failure.kind == ErrorKind::Pruned && search == Search::EveryReplica {
-            for node in self.node.view.peer_book.among(self.node.handle.swarm().connected()).into_keys() {
-                match self.forwarder.ask_replica(node, &Request::of::<GetTransaction>(params)).await {
+            for node in
+                self.node.view.peer_book.among(self.node.handle.swarm().connected()).into_keys()
+            {
+                match self.forwarder.ask_replica(node, &Request::of::<GetTransaction>(params)).await
+                {
                     Ok(found) => return Ok(found),
                     Err(error) => failure = worse(failure, error),
                 }
@@ -95,13 +112,23 @@ impl Lookup {
     }
 
     /// The same, with the epoch of the payment's credit.
-    pub(crate) async fn find_with_credit(&self, id: Hex32, search: Search) -> Result<schema::Transaction, RpcError> {
+    pub(crate) async fn find_with_credit(
+        &self,
+        id: Hex32,
+        search: Search,
+    ) -> Result<schema::Transaction, RpcError> {
         let mut found = self.find(id, search).await?;
         if found.credited_epoch.is_none() && rank(found.stage) >= rank(Stage::Final) {
             let epoch = match self.node.shard(&found.payee_shard)? {
-                shard if self.node.is_in(shard) => self.accounts.credited_epoch(&id.into()).await.map(|epoch| epoch.0),
+                shard if self.node.is_in(shard) => {
+                    self.accounts.credited_epoch(&id.into()).await.map(|epoch| epoch.0)
+                }
                 // The payer's side is known even if the payee's shard does not answer.
-                shard => self.forwarder.ask_shard(shard, &Request::query(CREDITED, &id)).await.unwrap_or_default(),
+                shard => self
+                    .forwarder
+                    .ask_shard(shard, &Request::query(CREDITED, &id))
+                    .await
+                    .unwrap_or_default(),
             };
             found.credited_epoch = epoch.map(Decimal);
         }
@@ -111,39 +138,65 @@ impl Lookup {
         Ok(found)
     }
 
-    pub(crate) async fn get_transactions(&self, params: schema::ByIds) -> Result<schema::Transactions, RpcError> {
+    pub(crate) async fn get_transactions(
+        &self,
+        params: schema::ByIds,
+    ) -> Result<schema::Transactions, RpcError> {
         let ids: Vec<PaymentId> = params.ids.into_iter().map(PaymentId::from).collect();
         Ok(schema::Transactions { transactions: self.transactions(&ids).await? })
     }
 
-    /// Proves what took the seq of a payment of this shard, with a certified header. So a wallet need not trust a node which claims that the
-    /// payment will never be applied.
+    /// Proves what took the seq of a payment of this shard, with a certified header. So a wallet
+    /// need not trust a node which claims that the payment will never be applied.
     ///
     /// # Errors
-    /// [`ErrorKind::NotYet`] if no cut has decided the slot, [`ErrorKind::Pruned`] if its epoch was deleted.
-    pub(crate) async fn get_seq_proof(&self, params: schema::ById) -> Result<schema::SeqProof, RpcError> {
+    /// [`ErrorKind::NotYet`] if no cut has decided the slot, [`ErrorKind::Pruned`] if its epoch was
+    /// deleted.
+    pub(crate) async fn get_seq_proof(
+        &self,
+        params: schema::ById,
+    ) -> Result<schema::SeqProof, RpcError> {
         let id: PaymentId = params.id.into();
-        let asked = self.node.ask(move |replica, disk| replica.joined(disk, &id).or_else(|| stored::void(disk, &id)));
+        let asked = self.node.ask(move |replica, disk| {
+            replica.joined(disk, &id).or_else(|| stored::void(disk, &id))
+        });
         let Some((batch, index, taken)) = asked.await? else {
             // Either the payment is known, or this returns the proper error.
-            if self.transaction(&id).await?.epoch.is_some_and(|epoch| epoch.0 < self.node.first_in_store().0) {
+            if self
+                .transaction(&id)
+                .await?
+                .epoch
+                .is_some_and(|epoch| epoch.0 < self.node.first_in_store().0)
+            {
                 return Err(no_seq_proof());
             }
-            return Err(RpcError::new(ErrorKind::NotYet, "no cut has settled the payment's slot yet"));
+            return Err(RpcError::new(
+                ErrorKind::NotYet,
+                "no cut has settled the payment's slot yet",
+            ));
         };
         let batch = tokio::task::block_in_place(|| stored::batch(&self.node.committed(), &batch));
-        let slot = batch.and_then(|(batch, _)| Some(batch.payments.get(usize::from(index))?.payment.slot()));
+        let slot = batch
+            .and_then(|(batch, _)| Some(batch.payments.get(usize::from(index))?.payment.slot()));
         self.prove_slot(slot.ok_or_else(no_seq_proof)?, taken).await
     }
 
     /// Proves what took a slot, which the cut of the epoch `taken` has decided.
-    pub(super) async fn prove_slot(&self, slot: Slot, taken: Epoch) -> Result<schema::SeqProof, RpcError> {
-        let (certified, parts) = self.node.at_certified(move |replica| Some(replica.ledger().parts())).await?;
+    pub(super) async fn prove_slot(
+        &self,
+        slot: Slot,
+        taken: Epoch,
+    ) -> Result<schema::SeqProof, RpcError> {
+        let (certified, parts) =
+            self.node.at_certified(move |replica| Some(replica.ledger().parts())).await?;
         let header = &certified.header;
         let prove = || {
             let reader = self.node.committed();
             let history = StoredHistory::new(&reader, header.epoch);
-            let proof = SeqProof { parts, slot: self.paths.transactions_of(taken)?.1.prove(&slot, &history).ok()? };
+            let proof = SeqProof {
+                parts,
+                slot: self.paths.transactions_of(taken)?.1.prove(&slot, &history).ok()?,
+            };
             // Rows may be missing if this node has not executed the epoch itself.
             proof.verify(header, &slot).is_ok().then_some(proof)
         };
@@ -157,7 +210,10 @@ impl Lookup {
         })
     }
 
-    pub(crate) async fn get_transaction(&self, params: schema::ById) -> Result<schema::Transaction, RpcError> {
+    pub(crate) async fn get_transaction(
+        &self,
+        params: schema::ById,
+    ) -> Result<schema::Transaction, RpcError> {
         let found = self.transaction(&params.id.into()).await?;
         // Only what is settled stays true. Any other payment may have become final elsewhere.
         if rank(found.stage) < rank(Stage::Final) || found.stage == Stage::Expired {
@@ -167,7 +223,10 @@ impl Lookup {
     }
 
     /// Looks up one payment of this shard, also in the archive.
-    pub(crate) async fn transaction(&self, id: &PaymentId) -> Result<schema::Transaction, RpcError> {
+    pub(crate) async fn transaction(
+        &self,
+        id: &PaymentId,
+    ) -> Result<schema::Transaction, RpcError> {
         let found = self.transactions(&[*id]).await?.into_iter().next().flatten();
         if let Some(found) = found {
             return Ok(found);
@@ -175,11 +234,16 @@ impl Lookup {
         let Some((epoch, Record::Payment(signed))) = self.node.archived(id.0).await? else {
             return Err(self.node.unknown(id));
         };
-        let stage = if self.proofs.proven_epoch() >= Some(epoch) { Stage::Proven } else { Stage::Snapshotted };
+        let stage = if self.proofs.proven_epoch() >= Some(epoch) {
+            Stage::Proven
+        } else {
+            Stage::Snapshotted
+        };
         Ok(self.describe(id, &signed, stage, Some(epoch)))
     }
 
-    /// The record of a payment without a batch. `joined` is the epoch of the cut that has decided its slot.
+    /// The record of a payment without a batch. `joined` is the epoch of the cut that has decided
+    /// its slot.
     fn describe(
         &self,
         id: &PaymentId,
@@ -187,7 +251,8 @@ impl Lookup {
         stage: Stage,
         joined: Option<Epoch>,
     ) -> schema::Transaction {
-        let (level, payment, epoch) = (self.node.level(), &signed.payment, joined.map(|epoch| Decimal(epoch.0)));
+        let (level, payment, epoch) =
+            (self.node.level(), &signed.payment, joined.map(|epoch| Decimal(epoch.0)));
         let is_credited = self.node.is_in(payment.payee.shard(level)) && stage != Stage::Void;
         schema::Transaction {
             id: (*id).into(),
@@ -202,15 +267,20 @@ impl Lookup {
         }
     }
 
-    /// Looks up payments of this shard. Returns them in the order of `ids`, `None` for unknown ones.
-    async fn transactions(&self, ids: &[PaymentId]) -> Result<Vec<Option<schema::Transaction>>, RpcError> {
+    /// Looks up payments of this shard. Returns them in the order of `ids`, `None` for unknown
+    /// ones.
+    async fn transactions(
+        &self,
+        ids: &[PaymentId],
+    ) -> Result<Vec<Option<schema::Transaction>>, RpcError> {
         let reader = self.node.committed();
         let stored = ids.iter().filter_map(|id| {
             let joined = stored::payment(&reader, id).map(Known::Joined);
             Some((*id, joined.or_else(|| stored::void(&reader, id).map(Known::Void))?))
         });
         let mut known: BTreeMap<PaymentId, Known> = node::reading(ids.len(), || stored.collect());
-        let open: BTreeSet<PaymentId> = ids.iter().filter(|id| !known.contains_key(id)).copied().collect();
+        let open: BTreeSet<PaymentId> =
+            ids.iter().filter(|id| !known.contains_key(id)).copied().collect();
         if !open.is_empty() {
             let found = self.node.ask(move |replica, disk| {
                 let mut live = replica.find_payments(&open);
@@ -221,7 +291,8 @@ impl Lookup {
                     }
                     let Some((signed, position)) = live.remove(&id) else {
                         // A cut may have removed it from the live state since the first look.
-                        return stored::payment(disk, &id).map(|position| (id, Known::Joined(position)));
+                        return stored::payment(disk, &id)
+                            .map(|position| (id, Known::Joined(position)));
                     };
                     let stage = replica.stage(disk, &signed.payment.slot(), &id)?;
                     Some((id, Known::Live(Box::new(signed), position, core_stage(stage))))
@@ -237,11 +308,14 @@ impl Lookup {
             known.extend(open.filter_map(given_up).collect::<Vec<_>>());
         }
         let (mut batches, mut certified) = (Batches::default(), BTreeMap::new());
-        let each = ids.iter().map(|id| self.record(id, known.get(id)?, &mut batches, &mut certified));
-        let mut found: Vec<Option<schema::Transaction>> = tokio::task::block_in_place(|| each.collect());
+        let each =
+            ids.iter().map(|id| self.record(id, known.get(id)?, &mut batches, &mut certified));
+        let mut found: Vec<Option<schema::Transaction>> =
+            tokio::task::block_in_place(|| each.collect());
         let first = self.node.pruned();
         for (id, found) in ids.iter().zip(&mut found) {
-            let is_old = |known: &Known| matches!(known, Known::Joined((_, _, epoch)) if *epoch < first);
+            let is_old =
+                |known: &Known| matches!(known, Known::Joined((_, _, epoch)) if *epoch < first);
             if known.get(id).is_some_and(is_old) {
                 *found = None;
             }
@@ -257,11 +331,19 @@ impl Lookup {
         certified: &mut BTreeMap<Epoch, bool>,
     ) -> Option<schema::Transaction> {
         let (signed, position, stage, joined) = match known {
-            Known::Live(signed, position, stage) => (signed.as_ref().clone(), *position, *stage, None),
-            Known::GivenUp(signed, reject) => (signed.as_ref().clone(), None, end_stage(reject), None),
+            Known::Live(signed, position, stage) => {
+                (signed.as_ref().clone(), *position, *stage, None)
+            }
+            Known::GivenUp(signed, reject) => {
+                (signed.as_ref().clone(), None, end_stage(reject), None)
+            }
             Known::Void((digest, index, epoch)) => {
-                let signed =
-                    batches.get(&self.node.committed(), digest)?.batch.payments.get(usize::from(*index))?.clone();
+                let signed = batches
+                    .get(&self.node.committed(), digest)?
+                    .batch
+                    .payments
+                    .get(usize::from(*index))?
+                    .clone();
                 (signed, Some((*digest, *index)), Stage::Void, Some(*epoch))
             }
             Known::Joined((digest, index, epoch)) => {
@@ -270,7 +352,10 @@ impl Lookup {
                 let here = self.node.id().shard;
                 // Old headers are deleted. Later headers build on them, so they were certified.
                 let reader = self.node.committed();
-                let read = || *epoch < stored::thinned(&reader) || stored::header(&reader, here, *epoch).is_some();
+                let read = || {
+                    *epoch < stored::thinned(&reader)
+                        || stored::header(&reader, here, *epoch).is_some()
+                };
                 let certified = *certified.entry(*epoch).or_insert_with(read);
                 let stage = match certified {
                     _ if self.proofs.proven_epoch() >= Some(*epoch) => Stage::Proven,
@@ -280,8 +365,9 @@ impl Lookup {
                 (signed, Some((*digest, *index)), stage, Some(*epoch))
             }
         };
-        let record =
-            position.and_then(|(digest, index)| Some((digest, index, batches.get(&self.node.committed(), &digest)?)));
+        let record = position.and_then(|(digest, index)| {
+            Some((digest, index, batches.get(&self.node.committed(), &digest)?))
+        });
         let is_void = stage == Stage::Void;
         let reason = match known {
             // If the seq of a waiting payment is used, another payment has used it.
@@ -297,8 +383,11 @@ impl Lookup {
             index: u32::from(*index),
         });
         let quorum = self.node.quorum();
-        let of_receipt =
-            || record.filter(|_| is_final).and_then(|(_, index, record)| record.final_epoch(index, quorum));
+        let of_receipt = || {
+            record
+                .filter(|_| is_final)
+                .and_then(|(_, index, record)| record.final_epoch(index, quorum))
+        };
         let epoch = joined.or_else(of_receipt);
         Some(schema::Transaction {
             reason: reason.map(|kind| kind.word().to_owned()),

@@ -1,6 +1,8 @@
-//! Receipts of final payments. For many payments of a batch, the batch and its applied records are read once.
+//! Receipts of final payments. For many payments of a batch, the batch and its applied records are
+//! read once.
 //!
-//! Within the node and between replicas a receipt has no hand-overs. It gets them when it leaves for a client ([`Receipts::for_client`]).
+//! Within the node and between replicas a receipt has no hand-overs. It gets them when it leaves
+//! for a client ([`Receipts::for_client`]).
 
 use crate::context::{self, after};
 use crate::forwarder::{Forwarder, Request};
@@ -26,10 +28,12 @@ const RECEIPT_WAIT: Duration = Duration::from_secs(1);
 /// Maximum number of ids per request to another replica, so that the receipts fit into one answer.
 const NEAR_MAX: usize = 256;
 
-/// Most bytes of hand-overs in the receipts of one call, so that its answer fits between replicas. The first receipt is exempt.
+/// Most bytes of hand-overs in the receipts of one call, so that its answer fits between replicas.
+/// The first receipt is exempt.
 pub(crate) const HAND_OVER_BYTES_MAX: usize = 2 << 20;
 
-/// A payment whose receipt is wanted. With its slot, it is found without searching all live batches.
+/// A payment whose receipt is wanted. With its slot, it is found without searching all live
+/// batches.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wanted {
     pub(crate) id: PaymentId,
@@ -37,7 +41,9 @@ pub(crate) struct Wanted {
 }
 
 fn not_yet(id: &PaymentId) -> RpcError {
-    let text = format!("payment {id} is not final yet, or no replica that is connected here has its receipt");
+    let text = format!(
+        "payment {id} is not final yet, or no replica that is connected here has its receipt"
+    );
     RpcError::new(ErrorKind::NotYet, text)
 }
 
@@ -53,27 +59,39 @@ impl Receipts {
         Receipts { node, forwarder, fresh: Fresh::new() }
     }
 
-    /// The positions of payments in batches, in a cut or live. The outer `Option` tells whether the payment is known.
-    async fn positions_of(&self, wanted: &[Wanted]) -> Result<Vec<Option<Option<(Digest, u16)>>>, RpcError> {
+    /// The positions of payments in batches, in a cut or live. The outer `Option` tells whether the
+    /// payment is known.
+    async fn positions_of(
+        &self,
+        wanted: &[Wanted],
+    ) -> Result<Vec<Option<Option<(Digest, u16)>>>, RpcError> {
         let reader = self.node.committed();
-        let stored = wanted
-            .iter()
-            .map(|payment| stored::payment(&reader, &payment.id).map(|(digest, index, _)| Some((digest, index))));
-        let mut positions: Vec<Option<Option<(Digest, u16)>>> = node::reading(wanted.len(), || stored.collect());
-        let open: Vec<Wanted> = positions.iter().zip(wanted).filter(|(p, _)| p.is_none()).map(|(_, w)| *w).collect();
+        let stored = wanted.iter().map(|payment| {
+            stored::payment(&reader, &payment.id).map(|(digest, index, _)| Some((digest, index)))
+        });
+        let mut positions: Vec<Option<Option<(Digest, u16)>>> =
+            node::reading(wanted.len(), || stored.collect());
+        let open: Vec<Wanted> =
+            positions.iter().zip(wanted).filter(|(p, _)| p.is_none()).map(|(_, w)| *w).collect();
         if open.is_empty() {
             return Ok(positions);
         }
         let found = self.node.ask(move |replica, disk| {
-            let blind: BTreeSet<PaymentId> = open.iter().filter(|w| w.slot.is_none()).map(|w| w.id).collect();
-            let mut seen = if blind.is_empty() { BTreeMap::new() } else { replica.find_payments(&blind) };
+            let blind: BTreeSet<PaymentId> =
+                open.iter().filter(|w| w.slot.is_none()).map(|w| w.id).collect();
+            let mut seen =
+                if blind.is_empty() { BTreeMap::new() } else { replica.find_payments(&blind) };
             let position = |payment: &Wanted| {
                 let live = match &payment.slot {
                     Some(slot) => replica.payment_position(&payment.id, slot).map(Some),
                     None => seen.remove(&payment.id).map(|(_, position)| position),
                 };
                 // A cut may have removed it from the live state since the first look.
-                let joined = || replica.joined(disk, &payment.id).map(|(digest, index, _)| Some((digest, index)));
+                let joined = || {
+                    replica
+                        .joined(disk, &payment.id)
+                        .map(|(digest, index, _)| Some((digest, index)))
+                };
                 live.or_else(joined)
             };
             open.iter().map(position).collect::<Vec<_>>()
@@ -94,8 +112,11 @@ impl Receipts {
         let quorum = self.node.quorum();
         let mut batches = Batches::default();
         let each = wanted.iter().zip(positions).map(|(Wanted { id, .. }, position)| {
-            let (digest, index) = position.ok_or_else(|| self.node.unknown(id))?.ok_or_else(|| not_yet(id))?;
-            let missing = || if self.node.first_kept() == Epoch(0) { not_yet(id) } else { self.node.unknown(id) };
+            let (digest, index) =
+                position.ok_or_else(|| self.node.unknown(id))?.ok_or_else(|| not_yet(id))?;
+            let missing = || {
+                if self.node.first_kept() == Epoch(0) { not_yet(id) } else { self.node.unknown(id) }
+            };
             let record = batches.get(&self.node.committed(), &digest).ok_or_else(missing)?;
             record.receipt(index, quorum).ok_or_else(|| not_yet(id))
         });
@@ -103,28 +124,43 @@ impl Receipts {
         tokio::task::block_in_place(|| each.collect())
     }
 
-    /// Receipts of final payments. If this replica was offline and lacks signatures, asks other replicas of the shard.
-    pub(super) async fn receipts_here_or_near(&self, wanted: &[Wanted]) -> Vec<Result<Receipt, RpcError>> {
+    /// Receipts of final payments. If this replica was offline and lacks signatures, asks other
+    /// replicas of the shard.
+    pub(super) async fn receipts_here_or_near(
+        &self,
+        wanted: &[Wanted],
+    ) -> Vec<Result<Receipt, RpcError>> {
         let mut receipts = self.receipts(wanted).await;
         for (node, _) in self.node.view.peer_book.of_shard(self.node.id().shard) {
             let is_lacking = |receipt: &Result<Receipt, RpcError>| {
-                receipt.as_ref().is_err_and(|error| matches!(error.kind, ErrorKind::NotYet | ErrorKind::Pruned))
+                receipt
+                    .as_ref()
+                    .is_err_and(|error| matches!(error.kind, ErrorKind::NotYet | ErrorKind::Pruned))
             };
-            let lacking: Vec<usize> =
-                (0..receipts.len()).filter(|at| receipts.get(*at).is_some_and(is_lacking)).collect();
+            let lacking: Vec<usize> = (0..receipts.len())
+                .filter(|at| receipts.get(*at).is_some_and(is_lacking))
+                .collect();
             if lacking.is_empty() {
                 break;
             }
             for part in lacking.chunks(NEAR_MAX) {
-                let ids = part.iter().filter_map(|at| wanted.get(*at)).map(|payment| payment.id.into()).collect();
-                let request = Request::query(RECEIPTS, &ByIds { ids }).within(self.node.handle.timeout(Wait::Receipts));
+                let ids = part
+                    .iter()
+                    .filter_map(|at| wanted.get(*at))
+                    .map(|payment| payment.id.into())
+                    .collect();
+                let request = Request::query(RECEIPTS, &ByIds { ids })
+                    .within(self.node.handle.timeout(Wait::Receipts));
                 let asked = self.forwarder.ask_replica(node, &request).await;
                 let Ok(found) = asked as Result<Vec<Option<HexBytes>>, RpcError> else { break };
                 for (at, bytes) in part.iter().zip(found) {
-                    let receipt = bytes.and_then(|bytes| Receipt::from_bytes(&bytes.0, MAX_RECEIPT_BYTES).ok());
-                    // Even a replica of our committee may be faulty: check that it is the requested payment.
+                    let receipt = bytes
+                        .and_then(|bytes| Receipt::from_bytes(&bytes.0, MAX_RECEIPT_BYTES).ok());
+                    // Even a replica of our committee may be faulty: check that it is the requested
+                    // payment.
                     let asked = wanted.get(*at).map(|payment| payment.id);
-                    let receipt = receipt.filter(|receipt| Some(receipt.payment.payment.id()) == asked);
+                    let receipt =
+                        receipt.filter(|receipt| Some(receipt.payment.payment.id()) == asked);
                     if let (Some(receipt), Some(slot)) = (receipt, receipts.get_mut(*at)) {
                         *slot = Ok(receipt);
                     }
@@ -134,43 +170,63 @@ impl Receipts {
         receipts
     }
 
-    /// A receipt with the hand-overs up to its committee, and the one that has closed that. `None` if its committee is not known here yet.
+    /// A receipt with the hand-overs up to its committee, and the one that has closed that. `None`
+    /// if its committee is not known here yet.
     pub(crate) fn for_client(&self, receipt: &Receipt) -> Option<Receipt> {
         let succession = self.node.view.roster.of(receipt.header.shard)?;
-        let before = succession.committees().position(|committee| committee.digest() == receipt.header.committee)?;
-        // A liar among the signers may have named an epoch after the closing. With that hand-over the receipt would be invalid.
+        let before = succession
+            .committees()
+            .position(|committee| committee.digest() == receipt.header.committee)?;
+        // A liar among the signers may have named an epoch after the closing. With that hand-over
+        // the receipt would be invalid.
         let latest = receipt.applied.iter().map(|part| part.open_epoch).max()?;
-        let closing = succession.hand_overs().nth(before).filter(|last| Some(latest) <= last.header.epoch.next());
+        let closing = succession
+            .hand_overs()
+            .nth(before)
+            .filter(|last| Some(latest) <= last.header.epoch.next());
         let hand_overs = succession.hand_overs().take(before).chain(closing).cloned().collect();
         Some(Receipt { hand_overs: Bounded::truncated(hand_overs), ..receipt.clone() })
     }
 
-    /// The receipt of one payment for a client: from the archive if it is that old, and else from this or another replica of the shard.
+    /// The receipt of one payment for a client: from the archive if it is that old, and else from
+    /// this or another replica of the shard.
     pub(crate) async fn get_receipt(&self, params: ById) -> Result<ReceiptReply, RpcError> {
         let id: PaymentId = params.id.into();
-        if let Some(receipt) = self.node.archived_receipt(id.0, |record| matches!(record, Record::Payment(_))).await? {
+        if let Some(receipt) =
+            self.node.archived_receipt(id.0, |record| matches!(record, Record::Payment(_))).await?
+        {
             return Ok(ReceiptReply { receipt: HexBytes(receipt.to_bytes()) });
         }
         let receipts = self.receipts_here_or_near(&[Wanted { id, slot: None }]).await;
         let receipt = receipts.into_iter().next().unwrap_or_else(|| Err(self.node.unknown(&id)))?;
-        Ok(ReceiptReply { receipt: HexBytes(self.for_client(&receipt).ok_or_else(|| not_yet(&id))?.to_bytes()) })
+        Ok(ReceiptReply {
+            receipt: HexBytes(self.for_client(&receipt).ok_or_else(|| not_yet(&id))?.to_bytes()),
+        })
     }
 
     /// Answers another replica's [`RECEIPTS`].
     pub(crate) async fn for_replica(&self, params: ByIds) -> Vec<Option<HexBytes>> {
-        let wanted: Vec<_> = params.ids.into_iter().map(|id| Wanted { id: id.into(), slot: None }).collect();
-        self.receipts(&wanted).await.into_iter().map(|receipt| Some(HexBytes(receipt.ok()?.to_bytes()))).collect()
+        let wanted: Vec<_> =
+            params.ids.into_iter().map(|id| Wanted { id: id.into(), slot: None }).collect();
+        self.receipts(&wanted)
+            .await
+            .into_iter()
+            .map(|receipt| Some(HexBytes(receipt.ok()?.to_bytes())))
+            .collect()
     }
 
-    /// The receipts of payments that have just become final, each with its position if that is known. Those that cannot be had within a
-    /// second, or before the deadline, are left out.
-    pub(super) async fn of_final(&self, finals: Vec<(Wanted, Option<(Digest, u16)>)>) -> HashMap<PaymentId, Receipt> {
+    /// The receipts of payments that have just become final, each with its position if that is
+    /// known. Those that cannot be had within a second, or before the deadline, are left out.
+    pub(super) async fn of_final(
+        &self,
+        finals: Vec<(Wanted, Option<(Digest, u16)>)>,
+    ) -> HashMap<PaymentId, Receipt> {
         let (mut receipts, mut lacking) = (HashMap::new(), Vec::new());
         node::reading(finals.len(), || {
             for (payment, position) in finals {
-                match position
-                    .and_then(|position| self.fresh.receipt(&self.node.committed(), position, self.node.quorum()))
-                {
+                match position.and_then(|position| {
+                    self.fresh.receipt(&self.node.committed(), position, self.node.quorum())
+                }) {
                     Some(receipt) => drop(receipts.insert(payment.id, receipt)),
                     None => lacking.push(payment),
                 }

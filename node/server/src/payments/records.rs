@@ -1,4 +1,5 @@
-//! Proves what this shard's history records: credits, among them the replies to keys' payments, and the outcomes of operations.
+//! Proves what this shard's history records: credits, among them the replies to keys' payments, and
+//! the outcomes of operations.
 
 use super::accounts::Accounts;
 use crate::context;
@@ -25,21 +26,35 @@ pub(crate) struct Records {
 
 impl Records {
     /// Waits until a cut has recorded the reply to a payment, and proves it.
-    pub(crate) async fn get_outcome(&self, params: schema::OutcomeQuery) -> Result<schema::MessageOutcome, RpcError> {
+    pub(crate) async fn get_outcome(
+        &self,
+        params: schema::OutcomeQuery,
+    ) -> Result<schema::MessageOutcome, RpcError> {
         let id = PaymentId::from(params.id).reply();
-        let Ok(epoch) = tokio::time::timeout_at(context::deadline(), self.until_recorded(&id)).await else {
+        let Ok(epoch) =
+            tokio::time::timeout_at(context::deadline(), self.until_recorded(&id)).await
+        else {
             // Another replica may know more, if this one is behind.
             self.node.check_fresh()?;
-            return Err(RpcError::new(ErrorKind::Timeout, format!("the payment has no outcome yet{}", self.caveat())));
+            return Err(RpcError::new(
+                ErrorKind::Timeout,
+                format!("the payment has no outcome yet{}", self.caveat()),
+            ));
         };
         let receipt = self.prove_credit(id, epoch).await?;
         let object = self.node.address(&params.object)?;
         let outcome = match &receipt.record {
             Record::Credit(reply) if reply.payer == object => reply.outcome(),
-            _ => return Err(RpcError::new(ErrorKind::InvalidParams, "this payment has gone to another object")),
+            _ => {
+                return Err(RpcError::new(
+                    ErrorKind::InvalidParams,
+                    "this payment has gone to another object",
+                ));
+            }
         };
         let answer = outcome.clone().and_then(Result::ok).map(|answer| HexBytes(answer.to_vec()));
-        let refusal = outcome.and_then(Result::err).map(|(kind, text)| schema::Refusal { kind, text });
+        let refusal =
+            outcome.and_then(Result::err).map(|(kind, text)| schema::Refusal { kind, text });
         Ok(schema::MessageOutcome { answer, refusal, receipt: HexBytes(receipt.to_bytes()) })
     }
 
@@ -51,7 +66,8 @@ impl Records {
             Some(epoch) => self.prove_credit(params.id.into(), epoch).await?,
             // The receipt would show the events of other owners' objects.
             None if self.node.view.genesis.is_closed() => {
-                let text = "no cut has a credit with this id, and a closed network gives no receipts for operations";
+                let text = "no cut has a credit with this id, and a closed network gives no \
+                            receipts for operations";
                 return Err(RpcError::new(ErrorKind::NotYet, text));
             }
             None => self.prove_operation(Digest(params.id.0)).await?,
@@ -63,7 +79,9 @@ impl Records {
     fn caveat(&self) -> String {
         match self.node.first_kept() {
             Epoch(0) => String::new(),
-            first => format!(", unless it is from before epoch {first}, which this node does not keep"),
+            first => {
+                format!(", unless it is from before epoch {first}, which this node does not keep")
+            }
         }
     }
 
@@ -75,7 +93,11 @@ impl Records {
                 return epoch;
             }
             // The headers of other shards come this way too.
-            while headers.recv().await.is_ok_and(|certified| !self.node.is_in(certified.header.shard)) {}
+            while headers
+                .recv()
+                .await
+                .is_ok_and(|certified| !self.node.is_in(certified.header.shard))
+            {}
         }
     }
 
@@ -84,20 +106,32 @@ impl Records {
         let reader = self.node.committed();
         let (ordinal, outcome) = stored::outcome(&reader, &id)?;
         let (epoch, ..) = stored::log_cut(&reader, position_of(ordinal).0)?;
-        Some((epoch, Record::of_operation(id, ordinal, &outcome, &stored::notes(&reader, &id).events)))
+        Some((
+            epoch,
+            Record::of_operation(id, ordinal, &outcome, &stored::notes(&reader, &id).events),
+        ))
     }
 
     async fn prove_operation(&self, id: Digest) -> Result<HistoryReceipt, RpcError> {
-        if let Some(archived) = self.node.archived_receipt(id, |record| matches!(record, Record::Operation(_))).await? {
+        if let Some(archived) =
+            self.node.archived_receipt(id, |record| matches!(record, Record::Operation(_))).await?
+        {
             return Ok(archived);
         }
-        let unknown = || RpcError::new(ErrorKind::NotYet, format!("no cut has a record with this id{}", self.caveat()));
+        let unknown = || {
+            RpcError::new(
+                ErrorKind::NotYet,
+                format!("no cut has a record with this id{}", self.caveat()),
+            )
+        };
         let (epoch, record) = self.operation(OperationId(id)).ok_or_else(unknown)?;
         self.prove(epoch, |_| Some(record)).await
     }
 
     async fn prove_credit(&self, id: PaymentId, epoch: Epoch) -> Result<HistoryReceipt, RpcError> {
-        if let Some(archived) = self.node.archived_receipt(id.0, |record| matches!(record, Record::Credit(_))).await? {
+        if let Some(archived) =
+            self.node.archived_receipt(id.0, |record| matches!(record, Record::Credit(_))).await?
+        {
             return Ok(archived);
         }
         self.prove(epoch, move |body| {
@@ -106,29 +140,42 @@ impl Records {
         .await
     }
 
-    /// Proves the record that `find` takes from the body of an epoch, with the newest certified header.
+    /// Proves the record that `find` takes from the body of an epoch, with the newest certified
+    /// header.
     async fn prove(
         &self,
         epoch: Epoch,
         find: impl FnOnce(&Body) -> Option<Record> + Send + 'static,
     ) -> Result<HistoryReceipt, RpcError> {
-        let (certified, parts) = self.node.at_certified(|replica| Some(replica.ledger().parts())).await?;
+        let (certified, parts) =
+            self.node.at_certified(|replica| Some(replica.ledger().parts())).await?;
         let (header, signatures) = (certified.header, certified.signatures);
         let succession = self.node.view.roster.of(header.shard);
-        let earlier = succession.iter().flat_map(|all| all.hand_overs()).filter(|one| one.header.epoch < header.epoch);
+        let earlier = succession
+            .iter()
+            .flat_map(|all| all.hand_overs())
+            .filter(|one| one.header.epoch < header.epoch);
         let hand_overs = Bounded::truncated(earlier.cloned().collect());
         let (paths, handle) = (self.paths.clone(), self.node.handle.clone());
         // Reading an epoch may take a tenth of a second.
         let prove = move || {
-            let ((body, transactions), reader) = (&*paths.transactions_of(epoch)?, Committed(handle.store()));
+            let ((body, transactions), reader) =
+                (&*paths.transactions_of(epoch)?, Committed(handle.store()));
             let record = find(body)?;
-            let slot = transactions.prove_leaf(&record.key(), &StoredHistory::new(&reader, header.epoch)).ok()?;
+            let slot = transactions
+                .prove_leaf(&record.key(), &StoredHistory::new(&reader, header.epoch))
+                .ok()?;
             let (mark, proof) = (HistoryReceipt::MARK, SeqProof { parts, slot });
             let receipt = HistoryReceipt { mark, header, signatures, hand_overs, proof, record };
             // Rows may be missing if this node has not executed the epoch itself.
             receipt.check_path().is_ok().then_some(receipt)
         };
-        let missing = || node::pruned("this node has deleted what it needs to prove that", self.node.first_kept());
+        let missing = || {
+            node::pruned(
+                "this node has deleted what it needs to prove that",
+                self.node.first_kept(),
+            )
+        };
         getters::run(Turn::Receipts, prove).await?.ok_or_else(missing)
     }
 }

@@ -1,4 +1,5 @@
-//! Proves what became of a payer's earlier seqs, for a wallet that searches them for an idempotency key.
+//! Proves what became of a payer's earlier seqs, for a wallet that searches them for an idempotency
+//! key.
 
 use super::accounts::HISTORY_READS_MAX;
 use super::lookup::Lookup;
@@ -11,11 +12,13 @@ use smt_consensus::{Ledger as _, Reader as _, stored};
 use smt_store::Column;
 use smt_types::{Canonical as _, Epoch, Seq, Slot};
 
-/// A page ends once its receipts have so many bytes. They are long if the committee has changed often.
+/// A page ends once its receipts have so many bytes. They are long if the committee has changed
+/// often.
 const PAGE_BYTES: usize = 128 << 10;
 
 impl Lookup {
-    /// The receipts of a payer's seqs, downwards, as far as this node has them. If the first seq is void, its seq proof instead.
+    /// The receipts of a payer's seqs, downwards, as far as this node has them. If the first seq is
+    /// void, its seq proof instead.
     pub(crate) async fn get_payer_receipts(
         &self,
         receipts: &Receipts,
@@ -33,12 +36,18 @@ impl Lookup {
         let (held, cut_seq) = asked.await?;
         let mut reads = 0..HISTORY_READS_MAX;
         let wanted = held.into_iter().map_while(|(slot, holder)| {
-            Some(Wanted { id: holder.or_else(|| self.accounts.paid_at(&slot, &mut reads))?, slot: Some(slot) })
+            Some(Wanted {
+                id: holder.or_else(|| self.accounts.paid_at(&slot, &mut reads))?,
+                slot: Some(slot),
+            })
         });
         let wanted: Vec<Wanted> = tokio::task::block_in_place(|| wanted.collect());
         let (mut page, mut bytes) = (PayerReceipts::default(), 0);
         for found in receipts.receipts_here_or_near(&wanted).await {
-            let found = found.ok().filter(|_| bytes < PAGE_BYTES).and_then(|receipt| receipts.for_client(&receipt));
+            let found = found
+                .ok()
+                .filter(|_| bytes < PAGE_BYTES)
+                .and_then(|receipt| receipts.for_client(&receipt));
             let Some(receipt) = found.map(|receipt| receipt.to_bytes()) else { break };
             bytes = bytes.saturating_add(receipt.len());
             page.receipts.push(HexBytes(receipt));
@@ -51,24 +60,33 @@ impl Lookup {
             return Err(RpcError::new(ErrorKind::NotYet, text));
         }
         self.accounts.check_histories()?;
-        match (tokio::task::block_in_place(|| self.voided_in(&first)), self.accounts.first_in_store()) {
-            (Some(epoch), _) => Ok(PayerReceipts { void: Some(self.prove_slot(first, epoch).await?), ..page }),
-            (None, Epoch(0)) if self.node.view.genesis.predecessor.is_some() => {
-                Err(node::pruned(&format!("{text}, which may be from before the network's restart"), Epoch(0)))
+        match (
+            tokio::task::block_in_place(|| self.voided_in(&first)),
+            self.accounts.first_in_store(),
+        ) {
+            (Some(epoch), _) => {
+                Ok(PayerReceipts { void: Some(self.prove_slot(first, epoch).await?), ..page })
             }
+            (None, Epoch(0)) if self.node.view.genesis.predecessor.is_some() => Err(node::pruned(
+                &format!("{text}, which may be from before the network's restart"),
+                Epoch(0),
+            )),
             (None, Epoch(0)) => Err(RpcError::new(ErrorKind::NotYet, text)),
             (None, first_kept) => Err(node::pruned(&text, first_kept)),
         }
     }
 
-    /// The epoch whose cut has voided a slot. It looks at the epochs with void payments, from that of the payer's previous payment on.
+    /// The epoch whose cut has voided a slot. It looks at the epochs with void payments, from that
+    /// of the payer's previous payment on.
     fn voided_in(&self, slot: &Slot) -> Option<Epoch> {
         let (reader, mut reads) = (self.node.committed(), 0..HISTORY_READS_MAX);
         let mut from = self.accounts.last_paid_in(slot, &mut reads)?;
         for _ in reads {
             let (key, _) = reader.range(Column::Voided, &[], &stored::epoch_key(from), 1).pop()?;
             let epoch = Epoch(u64::from_be_bytes(*key.first_chunk()?));
-            if stored::decision(&reader, epoch).is_some_and(|decision| decision.value.voids.contains(slot)) {
+            if stored::decision(&reader, epoch)
+                .is_some_and(|decision| decision.value.voids.contains(slot))
+            {
                 return Some(epoch);
             }
             from = epoch.next()?;

@@ -1,5 +1,5 @@
-//! Submits payments in their home shard and waits for them. A call has one submission, one watch and one reading of
-//! receipts for all its payments.
+//! Submits payments in their home shard and waits for them. A call has one submission, one watch
+//! and one reading of receipts for all its payments.
 
 use super::accounts::{Accounts, HISTORY_READS_MAX};
 use crate::context;
@@ -32,8 +32,8 @@ impl Gateway {
         Gateway { node, accounts, receipts, tally: Tally::default() }
     }
 
-    /// Refuses a shard's payments at once if none of them would be accepted. Refusals must cost less than payments, or
-    /// an overloaded replica does little else.
+    /// Refuses a shard's payments at once if none of them would be accepted. Refusals must cost
+    /// less than payments, or an overloaded replica does little else.
     ///
     /// # Errors
     /// [`ErrorKind::Overloaded`], or [`ErrorKind::ShardUnavailable`] if the disk is full.
@@ -54,33 +54,49 @@ impl Gateway {
     /// Submits payments that another node has forwarded.
     ///
     /// # Errors
-    /// The refusal, if this replica has kept none of them because it is full or takes no payments. The sender then tries the next one.
-    pub(crate) async fn submit_forwarded(&self, params: Submit) -> Result<schema::SubmittedAll, RpcError> {
+    /// The refusal, if this replica has kept none of them because it is full or takes no payments.
+    /// The sender then tries the next one.
+    pub(crate) async fn submit_forwarded(
+        &self,
+        params: Submit,
+    ) -> Result<schema::SubmittedAll, RpcError> {
         self.check_room(params.payments.len())?;
-        let outcomes =
-            self.submit(params.payments.into_inner().into_iter().map(Submission::from).collect(), params.wait).await;
+        let outcomes = self
+            .submit(
+                params.payments.into_inner().into_iter().map(Submission::from).collect(),
+                params.wait,
+            )
+            .await;
         let is_declined = |error: &RpcError| {
-            matches!(error.kind, ErrorKind::ShardUnavailable | ErrorKind::Overloaded) && error.stage.is_none()
+            matches!(error.kind, ErrorKind::ShardUnavailable | ErrorKind::Overloaded)
+                && error.stage.is_none()
         };
         match outcomes.first() {
-            Some(Err(error)) if outcomes.iter().all(|outcome| outcome.as_ref().is_err_and(is_declined)) => {
+            Some(Err(error))
+                if outcomes.iter().all(|outcome| outcome.as_ref().is_err_and(is_declined)) =>
+            {
                 Err(error.clone())
             }
-            _ => Ok(schema::SubmittedAll { outcomes: outcomes.into_iter().map(Into::into).collect() }),
+            _ => Ok(schema::SubmittedAll {
+                outcomes: outcomes.into_iter().map(Into::into).collect(),
+            }),
         }
     }
 
-    /// Submits payments whose payers live in this shard, in the given order, and waits until they reach `wait` or the deadline comes. This
-    /// shard cannot see the stage `credited`, so the caller asks the payees' shards for it.
+    /// Submits payments whose payers live in this shard, in the given order, and waits until they
+    /// reach `wait` or the deadline comes. This shard cannot see the stage `credited`, so the
+    /// caller asks the payees' shards for it.
     pub(super) async fn submit(&self, payments: Vec<Submission>, wait: WaitFor) -> Vec<Outcome> {
         let named: Vec<(PaymentId, Slot)> = payments.iter().map(|p| (p.id(), p.slot())).collect();
         let wanted = if wait == WaitFor::Credited { Stage::Snapshotted } else { stage_of(wait) };
-        let mut reached = match self.node.handle.submit(payments, wanted, context::deadline()).await {
+        let mut reached = match self.node.handle.submit(payments, wanted, context::deadline()).await
+        {
             Ok(progress) => self.explain(progress, wanted),
             Err(stopped) => vec![Err(stopped.into()); named.len()],
         };
         self.name_users(&named, &mut reached).await;
-        // A payment needs no cut, so a node that is behind takes it. But it may have missed the payer's funds or seqs.
+        // A payment needs no cut, so a node that is behind takes it. But it may have missed the
+        // payer's funds or seqs.
         for refusal in reached.iter_mut().filter_map(|reached| reached.as_mut().err()) {
             self.node.doubt(refusal);
         }
@@ -92,7 +108,8 @@ impl Gateway {
 
     /// Turns the progress of payments that have not reached `wanted` into errors.
     fn explain(&self, progress: Vec<Progress>, wanted: Stage) -> Vec<Result<Reached, RpcError>> {
-        let too_late = LazyCell::new(|| if self.has_quorum() { too_late() } else { self.no_quorum() });
+        let too_late =
+            LazyCell::new(|| if self.has_quorum() { too_late() } else { self.no_quorum() });
         let each = progress.into_iter().map(|progress| match progress {
             Ok(reached) if rank(reached.stage) >= rank(wanted) => Ok(reached),
             Ok(reached) => Err(too_late.clone().at_stage(reached.stage)),
@@ -118,27 +135,37 @@ impl Gateway {
         let (have, want) = (self.node.connected_replicas().len(), self.node.quorum());
         let shard = self.node.id().shard;
         let text = format!(
-            "{have} of the {want} needed replicas of shard {shard} are reachable; send the same bytes again later"
+            "{have} of the {want} needed replicas of shard {shard} are reachable; send the same \
+             bytes again later"
         );
         RpcError::new(ErrorKind::ShardUnavailable, text)
     }
 
     /// Adds to errors about used seqs which payment has used them.
-    async fn name_users(&self, named: &[(PaymentId, Slot)], reached: &mut [Result<Reached, RpcError>]) {
-        let is_used =
-            |reached: &Result<Reached, RpcError>| reached.as_ref().is_err_and(|error| error.kind == ErrorKind::Pruned);
+    async fn name_users(
+        &self,
+        named: &[(PaymentId, Slot)],
+        reached: &mut [Result<Reached, RpcError>],
+    ) {
+        let is_used = |reached: &Result<Reached, RpcError>| {
+            reached.as_ref().is_err_and(|error| error.kind == ErrorKind::Pruned)
+        };
         let open = named.iter().zip(reached.iter_mut()).filter(|(_, reached)| is_used(reached));
         let open: Vec<_> = open.map(|((id, slot), reached)| (id, *slot, reached)).collect();
         if open.is_empty() {
             return;
         }
         let slots: Vec<Slot> = open.iter().map(|(_, slot, _)| *slot).collect();
-        let asked = self.node.ask(move |replica, _| slots.iter().map(|slot| replica.holder(slot)).collect());
+        let asked = self
+            .node
+            .ask(move |replica, _| slots.iter().map(|slot| replica.holder(slot)).collect());
         let holders: Vec<Option<PaymentId>> = asked.await.unwrap_or_default();
         let (mut holders, mut reads) = (holders.into_iter(), 0..HISTORY_READS_MAX);
         for (id, slot, reached) in open {
             let used = holders.next().flatten();
-            let used = used.or_else(|| tokio::task::block_in_place(|| self.accounts.paid_at(&slot, &mut reads)));
+            let used = used.or_else(|| {
+                tokio::task::block_in_place(|| self.accounts.paid_at(&slot, &mut reads))
+            });
             let Err(error) = reached else { continue };
             if let Some(used) = used.filter(|used| used != id) {
                 error.kind = ErrorKind::SeqUsed;
@@ -146,7 +173,8 @@ impl Gateway {
                 error.details.insert("used_by".to_owned(), used.to_string());
             } else {
                 let text = format!(
-                    "seq {} is used, but this node no longer knows by which payment: it may have been this one",
+                    "seq {} is used, but this node no longer knows by which payment: it may have \
+                     been this one",
                     slot.seq
                 );
                 let details = std::mem::take(&mut error.details);
@@ -164,10 +192,15 @@ impl Gateway {
         with_receipts: bool,
     ) -> Vec<Outcome> {
         let is_final = |reached: &&Reached| {
-            with_receipts && rank(reached.stage) >= rank(Stage::Final) && reached.stage != Stage::Void
+            with_receipts
+                && rank(reached.stage) >= rank(Stage::Final)
+                && reached.stage != Stage::Void
         };
         let finals = named.iter().zip(&reached).filter_map(|(&(id, slot), reached)| {
-            Some((Wanted { id, slot: Some(slot) }, reached.as_ref().ok().filter(is_final)?.final_at))
+            Some((
+                Wanted { id, slot: Some(slot) },
+                reached.as_ref().ok().filter(is_final)?.final_at,
+            ))
         });
         let receipts = self.receipts.of_final(finals.collect()).await;
         let level = self.node.level();
@@ -176,7 +209,8 @@ impl Gateway {
             let Reached { stage, epoch, .. } = reached?;
             if stage == Stage::Void {
                 let text = format!(
-                    "seq {} is void: two payments were signed with it, and neither will be applied; sign the payment again with the next seq",
+                    "seq {} is void: two payments were signed with it, and neither will be \
+                     applied; sign the payment again with the next seq",
                     slot.seq
                 );
                 return Err(RpcError::new(ErrorKind::SlotVoid, text));
@@ -189,7 +223,8 @@ impl Gateway {
                 receipt: None,
             };
             if let Some(receipt) = receipts.get(id) {
-                // Before a cut has the payment, the receipt names the epoch of that cut, and so does the answer.
+                // Before a cut has the payment, the receipt names the epoch of that cut, and so
+                // does the answer.
                 let of_cut = epoch.filter(|_| rank(stage) >= rank(Stage::Snapshotted));
                 let latest = receipt.applied.iter().map(|part| part.open_epoch).max();
                 reply.epoch = of_cut.or(latest).map(|epoch| Decimal(epoch.0));
@@ -207,7 +242,8 @@ impl Gateway {
 
     /// Totals and gauges.
     pub(crate) async fn get_counters(&self, _: schema::Empty) -> Result<Counters, RpcError> {
-        let asked = self.node.ask(|replica, _| (replica.queued(), replica.live(), replica.contested()));
+        let asked =
+            self.node.ask(|replica, _| (replica.queued(), replica.live(), replica.contested()));
         let (pool, (live_batches, live_payments), contested) = asked.await?;
         let store = self.node.handle.store().counters();
         let payments = self.node.handle.payments();
@@ -224,7 +260,10 @@ impl Gateway {
             payments_received: Decimal(received),
             payments_refused: refused
                 .into_iter()
-                .map(|(kind, count)| RefusedCount { kind: kind.word().to_owned(), count: Decimal(count) })
+                .map(|(kind, count)| RefusedCount {
+                    kind: kind.word().to_owned(),
+                    count: Decimal(count),
+                })
                 .collect(),
             waiting: gauge(payments.waiting()),
             unchecked: gauge(payments.unchecked()),

@@ -1,7 +1,8 @@
 //! Runs the calls that other nodes have forwarded. [`forwarded`] describes the protocol.
 //!
-//! Each node has one task here, like a client's WebSocket, so a node with many calls gets no more turns than one with few. The calls and
-//! their answers are charged to the node, and those of guests to their address. The node shares that memory out among its clients.
+//! Each node has one task here, like a client's WebSocket, so a node with many calls gets no more
+//! turns than one with few. The calls and their answers are charged to the node, and those of
+//! guests to their address. The node shares that memory out among its clients.
 
 use crate::clients::{Party, Payer, Remote, Stopwatch, party};
 use crate::context::{Context, after};
@@ -27,10 +28,12 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// The memory for the calls of all replicas, and again for those of all guests. One node gets a tenth of it.
+/// The memory for the calls of all replicas, and again for those of all guests. One node gets a
+/// tenth of it.
 const CALLS_BYTES: usize = 256 << 20;
 
-/// The same for answers. They have an account of their own, so that long ones cannot keep calls out.
+/// The same for answers. They have an account of their own, so that long ones cannot keep calls
+/// out.
 const ANSWERS_BYTES: usize = 128 << 20;
 
 /// Most requests of a node that its task has not taken yet. An honest node has two under way.
@@ -39,7 +42,8 @@ const REQUESTS_MAX: usize = 4;
 /// A response takes no further answer beyond this length.
 const RESPONSE_BYTES: usize = 1 << 20;
 
-/// The longest answer that fits a response. A response that cannot be sent would fail the calls of all the node's clients.
+/// The longest answer that fits a response. A response that cannot be sent would fail the calls of
+/// all the node's clients.
 const ANSWER_BYTES_MAX: usize = RESPONSE_BYTES_MAX - CALL_BYTES;
 
 /// A node that has sent no request for so long has gone, and its calls are dropped.
@@ -83,7 +87,12 @@ impl Accounts {
 
 impl Mailboxes {
     pub(super) fn new(router: Arc<Router>) -> Mailboxes {
-        Mailboxes { router, open: Mutex::default(), for_replicas: Accounts::new(), for_guests: Accounts::new() }
+        Mailboxes {
+            router,
+            open: Mutex::default(),
+            for_replicas: Accounts::new(),
+            for_guests: Accounts::new(),
+        }
     }
 
     pub(super) fn held_bytes(&self) -> usize {
@@ -103,7 +112,13 @@ impl Mailboxes {
             // A guest can make up identities, so it counts by its address.
             let network = request.origin.and_then(|address| client_networks(address).next_back());
             let node = network.map_or_else(|| party(request.from), |(widest, _)| party(widest));
-            let task = self.clone().serve(caller, node, share(&memory.calls), share(&memory.answers), requests);
+            let task = self.clone().serve(
+                caller,
+                node,
+                share(&memory.calls),
+                share(&memory.answers),
+                requests,
+            );
             self.router.node.handle.spawn(Box::pin(task));
             mailbox
         });
@@ -120,7 +135,8 @@ impl Mailboxes {
     ) {
         let (_, is_guest) = caller;
         let mut outbox = Outbox { answers: Queue::new(), memory: for_answers };
-        let (mut running, mut held, mut timer) = (FuturesUnordered::new(), None, pin!(tokio::time::sleep(IDLE)));
+        let (mut running, mut held, mut timer) =
+            (FuturesUnordered::new(), None, pin!(tokio::time::sleep(IDLE)));
         loop {
             tokio::select! {
                 Some((calls, reply)) = requests.recv() => {
@@ -149,7 +165,8 @@ impl Mailboxes {
                     }
                 }
             }
-            if let Some(reply) = held.take_if(|_| !outbox.answers.is_empty() || timer.is_elapsed()) {
+            if let Some(reply) = held.take_if(|_| !outbox.answers.is_empty() || timer.is_elapsed())
+            {
                 outbox.send(reply);
                 timer.as_mut().reset(after(IDLE));
             }
@@ -159,23 +176,40 @@ impl Mailboxes {
 
     async fn run(&self, call: Call, node: Party, is_guest: bool) -> Answer {
         let timeout = Duration::from_millis(call.timeout_ms.min(TIMEOUT_MS_MAX).into());
-        let remote = Arc::new(Remote { node, client: call.client, load: call.load, spent: Stopwatch::default() });
+        let remote = Arc::new(Remote {
+            node,
+            client: call.client,
+            load: call.load,
+            spent: Stopwatch::default(),
+        });
         let payer = Payer::Peer(remote.clone());
-        let context = Context { viewer: call.viewer, payer: payer.clone(), deadline: Some(after(timeout)) };
-        let work = Box::pin(context.scope(AssertUnwindSafe(self.router.serve(&call, is_guest)).catch_unwind()));
-        let outcome = match tokio::time::timeout(timeout.saturating_add(GRACE), payer.meter(work)).await {
+        let context =
+            Context { viewer: call.viewer, payer: payer.clone(), deadline: Some(after(timeout)) };
+        let work = Box::pin(
+            context.scope(AssertUnwindSafe(self.router.serve(&call, is_guest)).catch_unwind()),
+        );
+        let outcome = match tokio::time::timeout(timeout.saturating_add(GRACE), payer.meter(work))
+            .await
+        {
             Ok(Ok(Ok(reply))) if reply.len() <= ANSWER_BYTES_MAX => reply,
             Ok(Ok(Ok(_))) => {
                 let text = format!(
-                    "the reply is longer than the {ANSWER_BYTES_MAX} bytes that can be forwarded: ask for less"
+                    "the reply is longer than the {ANSWER_BYTES_MAX} bytes that can be forwarded: \
+                     ask for less"
                 );
-                failure(&RpcError::new(ErrorKind::ResponseTooLarge, text).with("max", ANSWER_BYTES_MAX))
+                failure(
+                    &RpcError::new(ErrorKind::ResponseTooLarge, text).with("max", ANSWER_BYTES_MAX),
+                )
             }
             Ok(Ok(Err(error))) => failure(&error),
-            Ok(Err(_panic)) => {
-                failure(&RpcError::new(ErrorKind::Internal, "the replica has failed with an internal error"))
-            }
-            Err(_) => failure(&RpcError::new(ErrorKind::Timeout, "the replica has not finished the call in time")),
+            Ok(Err(_panic)) => failure(&RpcError::new(
+                ErrorKind::Internal,
+                "the replica has failed with an internal error",
+            )),
+            Err(_) => failure(&RpcError::new(
+                ErrorKind::Timeout,
+                "the replica has not finished the call in time",
+            )),
         };
         let spent_us = u32::try_from(remote.spent.read().as_micros()).unwrap_or(u32::MAX);
         Answer { id: call.id, outcome, is_behind: self.router.node.behind().is_some(), spent_us }
@@ -189,8 +223,9 @@ struct Outbox {
 }
 
 impl Outbox {
-    /// Adds an answer. The `charge` of its call covers a short one. A long one is weighed by its client's `load`, and the heaviest are
-    /// dropped if memory runs out. So a client that asks for many long answers at once loses its own.
+    /// Adds an answer. The `charge` of its call covers a short one. A long one is weighed by its
+    /// client's `load`, and the heaviest are dropped if memory runs out. So a client that asks for
+    /// many long answers at once loses its own.
     fn push(&mut self, answer: Answer, load: u32, charge: Charge) {
         let bytes = answer.outcome.len();
         if bytes <= CALL_BYTES {
@@ -198,7 +233,10 @@ impl Outbox {
         }
         let weight = bytes.saturating_mul(load.max(1) as usize);
         // The call has had its effect, so the error must not be `overloaded`.
-        let dropped = RpcError::new(ErrorKind::Timeout, "the answer was dropped, because too many long ones wait");
+        let dropped = RpcError::new(
+            ErrorKind::Timeout,
+            "the answer was dropped, because too many long ones wait",
+        );
         loop {
             if let Ok(charge) = self.memory.take(bytes) {
                 return self.answers.push_weighted(bytes, weight, (answer, Some(charge)));
@@ -210,15 +248,20 @@ impl Outbox {
         }
     }
 
-    /// Adds an error that nobody is charged for. These cannot pile up, because each request takes more of them away than it can cause.
+    /// Adds an error that nobody is charged for. These cannot pile up, because each request takes
+    /// more of them away than it can cause.
     fn fail(&mut self, id: u64, error: &RpcError) {
         let answer = Answer { id, outcome: failure(error), is_behind: false, spent_us: 0 };
         self.answers.push(answer.outcome.len(), (answer, None));
     }
 
     fn send(&mut self, reply: ReplySlot) {
-        let answers: Vec<Answer> =
-            self.answers.take(RESPONSE_BYTES, usize::MAX).into_iter().map(|(answer, _)| answer).collect();
+        let answers: Vec<Answer> = self
+            .answers
+            .take(RESPONSE_BYTES, usize::MAX)
+            .into_iter()
+            .map(|(answer, _)| answer)
+            .collect();
         if let Err(error) = reply.send(answers.to_bytes().into()) {
             tracing::debug!(%error, "cannot send an answer");
         }
@@ -234,7 +277,8 @@ mod tests {
         let memory = Memory::new(ANSWERS_BYTES, 0);
         let mut outbox = Outbox { answers: Queue::new(), memory: Share::of(&memory) };
         let mut push = |id: u32, load, bytes| {
-            let answer = Answer { id: id.into(), outcome: vec![b' '; bytes], is_behind: false, spent_us: 0 };
+            let answer =
+                Answer { id: id.into(), outcome: vec![b' '; bytes], is_behind: false, spent_us: 0 };
             outbox.push(answer, load, Share::of(&memory).take(CALL_BYTES).unwrap());
         };
         (1..=200).for_each(|id| push(id, id, 256 << 10));

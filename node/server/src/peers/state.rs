@@ -15,7 +15,8 @@ use tokio::sync::{Semaphore, oneshot};
 use tokio::task::block_in_place;
 use tracing::debug;
 
-/// Maximum number of concurrent answers to replicas. Answers are large. A replica that is refused asks again.
+/// Maximum number of concurrent answers to replicas. Answers are large. A replica that is refused
+/// asks again.
 const FOR_REPLICAS_MAX: usize = 16;
 
 /// Maximum number of concurrent answers to other peers, beside one chunk.
@@ -24,11 +25,13 @@ const FOR_GUESTS_MAX: usize = 4;
 /// Maximum number of open requests of other peers: more than the swarm lets all of them have.
 const GUESTS_WAITING_MAX: usize = 1024;
 
-/// The shortest rest after a chunk or a segment for another peer. It is at least as long as the work was, so that strangers cannot keep the
-/// core's thread from payments, or take a whole processor.
+/// The shortest rest after a chunk or a segment for another peer. It is at least as long as the
+/// work was, so that strangers cannot keep the core's thread from payments, or take a whole
+/// processor.
 const GUEST_CHUNK_REST: Duration = Duration::from_millis(8);
 
-/// Limits the work for requests. Those of other peers wait in line, so that strangers can slow a follower down but not lock it out.
+/// Limits the work for requests. Those of other peers wait in line, so that strangers can slow a
+/// follower down but not lock it out.
 pub(crate) struct Turns {
     replicas: Arc<Semaphore>,
     waiting: Arc<Semaphore>,
@@ -36,7 +39,8 @@ pub(crate) struct Turns {
     guest_chunks: Arc<Semaphore>,
     /// Replicas get one segment at a time.
     segments: Arc<Semaphore>,
-    /// So do other peers, but in a line of their own, so that they cannot keep a replica from filling its archive.
+    /// So do other peers, but in a line of their own, so that they cannot keep a replica from
+    /// filling its archive.
     guest_segments: Arc<Semaphore>,
 }
 
@@ -50,14 +54,25 @@ impl Default for Turns {
 }
 
 impl Turns {
-    /// Answers a request of another node in its turn. Dropping its slot tells the sender that there is no answer.
-    pub(crate) fn answer(&self, handle: Arc<ReplicaHandle>, clock: Clock, ask: Ask, request: Forwarded) {
+    /// Answers a request of another node in its turn. Dropping its slot tells the sender that there
+    /// is no answer.
+    pub(crate) fn answer(
+        &self,
+        handle: Arc<ReplicaHandle>,
+        clock: Clock,
+        ask: Ask,
+        request: Forwarded,
+    ) {
         let Forwarded { reply, is_guest, .. } = request;
         let (places, line, rest) = match (is_guest, &ask) {
             (false, Ask::Segment(..)) => (&self.replicas, Some(self.segments.clone()), None),
             (false, _) => (&self.replicas, None, None),
-            (true, Ask::Segment(..)) => (&self.waiting, Some(self.guest_segments.clone()), Some(GUEST_CHUNK_REST)),
-            (true, Ask::Chunk(..)) => (&self.waiting, Some(self.guest_chunks.clone()), Some(GUEST_CHUNK_REST)),
+            (true, Ask::Segment(..)) => {
+                (&self.waiting, Some(self.guest_segments.clone()), Some(GUEST_CHUNK_REST))
+            }
+            (true, Ask::Chunk(..)) => {
+                (&self.waiting, Some(self.guest_chunks.clone()), Some(GUEST_CHUNK_REST))
+            }
             (true, _) => (&self.waiting, Some(self.guests.clone()), None),
         };
         let Ok(place) = places.clone().try_acquire_owned() else { return };
@@ -87,7 +102,8 @@ impl Turns {
 /// Ends when the header of `epoch` is certified, or a later cut is decided.
 async fn until_certified(handle: &ReplicaHandle, epoch: Epoch) {
     let mut headers = handle.events.headers();
-    let is_certified = || stored::header(&Committed(handle.store()), handle.node().shard, epoch).is_some();
+    let is_certified =
+        || stored::header(&Committed(handle.store()), handle.node().shard, epoch).is_some();
     while handle.status().epoch <= epoch.0 && !is_certified() {
         // Any header is a reason to look again, and so is having missed some.
         drop(headers.recv().await);
@@ -98,8 +114,12 @@ async fn until_certified(handle: &ReplicaHandle, epoch: Epoch) {
 async fn answer(handle: &ReplicaHandle, clock: Clock, ask: Ask) -> Option<Answer> {
     let (reader, here) = (Committed(handle.store()), handle.node().shard);
     match ask {
-        Ask::Follow(ask) => Some(Answer::Messages(block_in_place(|| follow::answer(&reader, here, clock.now(), &ask)))),
-        Ask::Cuts(from) => Some(block_in_place(|| stream::answer(&reader, here, Epoch(handle.status().epoch), from))),
+        Ask::Follow(ask) => Some(Answer::Messages(block_in_place(|| {
+            follow::answer(&reader, here, clock.now(), &ask)
+        }))),
+        Ask::Cuts(from) => Some(block_in_place(|| {
+            stream::answer(&reader, here, Epoch(handle.status().epoch), from)
+        })),
         Ask::Segment(span, offset) => Some(
             block_in_place(|| handle.past.serve(span, offset))
                 .map_or(Answer::Gone, |(bytes, rest)| Answer::Segment(bytes, rest)),

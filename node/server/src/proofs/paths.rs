@@ -1,4 +1,5 @@
-//! Proves parts of this shard's state: with its newest certified header, and with the newest global proof.
+//! Proves parts of this shard's state: with its newest certified header, and with the newest global
+//! proof.
 
 use super::store::ProofStore;
 use crate::convert;
@@ -51,7 +52,10 @@ impl Paths {
     }
 
     /// An account with its proof in the newest cut that has a certified header.
-    pub(crate) async fn get_proof(&self, params: schema::ByAddress) -> Result<schema::Proof, RpcError> {
+    pub(crate) async fn get_proof(
+        &self,
+        params: schema::ByAddress,
+    ) -> Result<schema::Proof, RpcError> {
         let address = self.node.address(&params.address)?;
         let (certified, proof) =
             self.node.at_certified(move |replica| replica.ledger().account_proof(&address)).await?;
@@ -59,12 +63,21 @@ impl Paths {
     }
 
     /// A value of an object's state with its proof in the newest cut that has a certified header.
-    pub(crate) async fn object_proof(&self, params: schema::ObjectProofQuery) -> Result<schema::Proof, RpcError> {
+    pub(crate) async fn object_proof(
+        &self,
+        params: schema::ObjectProofQuery,
+    ) -> Result<schema::Proof, RpcError> {
         let (object, key) = (self.node.address(&params.object)?, params.key.0.clone());
-        let prove =
-            self.node.at_certified(move |replica| replica.ledger().object_proof(replica.decided(), &object, &key));
+        let prove = self.node.at_certified(move |replica| {
+            replica.ledger().object_proof(replica.decided(), &object, &key)
+        });
         let (certified, proof) = prove.await?;
-        Ok(proof_reply(params.object, &certified, proof.to_bytes(), self.light_object(object, params.key.0).await))
+        Ok(proof_reply(
+            params.object,
+            &certified,
+            proof.to_bytes(),
+            self.light_object(object, params.key.0).await,
+        ))
     }
 
     pub(crate) async fn get_state_parts(
@@ -79,18 +92,23 @@ impl Paths {
     /// The newest proof with an account's path; `None` if the proven cut is no longer in memory.
     async fn light(&self, address: Address) -> Option<Vec<u8>> {
         let top = self.store.top().ok()?;
-        let (file, place, epoch) = (self.store.proof_file(&top).ok()?, place(&top), top.header.epoch);
+        let (file, place, epoch) =
+            (self.store.proof_file(&top).ok()?, place(&top), top.header.epoch);
         let trie = self.accounts_at(epoch).await?;
-        let path = light::account(&place, &address, &trie.account_proof(&address), &trie.sums(&address))?;
+        let path =
+            light::account(&place, &address, &trie.account_proof(&address), &trie.sums(&address))?;
         Some([file, path].concat())
     }
 
-    /// The newest proof with the path of a value in an object's state; `None` if the state of the proven cut is no longer known.
+    /// The newest proof with the path of a value in an object's state; `None` if the state of the
+    /// proven cut is no longer known.
     async fn light_object(&self, object: Address, key: Vec<u8>) -> Option<Vec<u8>> {
         let top = self.store.top().ok()?;
-        let (file, place, epoch) = (self.store.proof_file(&top).ok()?, place(&top), top.header.epoch);
+        let (file, place, epoch) =
+            (self.store.proof_file(&top).ok()?, place(&top), top.header.epoch);
         let asked = key.clone();
-        let proof = self.node.ask(move |replica, _| replica.ledger().object_proof(epoch, &object, &asked));
+        let proof =
+            self.node.ask(move |replica, _| replica.ledger().object_proof(epoch, &object, &asked));
         let path = light::object(&place, &object, &key, &proof.await.ok()??)?;
         Some([file, path].concat())
     }
@@ -98,16 +116,25 @@ impl Paths {
     /// The newest proof with the path of a payment of this shard.
     ///
     /// # Errors
-    /// [`ErrorKind::NotYet`] if no proof covers its epoch, or the proven cut is no longer in memory.
-    pub(crate) async fn get_payment_proof(&self, params: schema::ById) -> Result<schema::PaymentProof, RpcError> {
+    /// [`ErrorKind::NotYet`] if no proof covers its epoch, or the proven cut is no longer in
+    /// memory.
+    pub(crate) async fn get_payment_proof(
+        &self,
+        params: schema::ById,
+    ) -> Result<schema::PaymentProof, RpcError> {
         let id: PaymentId = params.id.into();
         if stored::void(&self.node.committed(), &id).is_some() {
-            return Err(RpcError::new(ErrorKind::SlotVoid, "the payment's slot is void: it will never be applied"));
+            return Err(RpcError::new(
+                ErrorKind::SlotVoid,
+                "the payment's slot is void: it will never be applied",
+            ));
         }
         let not_yet = |text: &str| RpcError::new(ErrorKind::NotYet, text);
         let top = self.store.top()?;
         let (file, place, proven) = (self.store.proof_file(&top)?, place(&top), top.header.epoch);
-        let asked = self.node.ask(move |replica, disk| (replica.joined(disk, &id), replica.ledger().parts_at(proven)));
+        let asked = self.node.ask(move |replica, disk| {
+            (replica.joined(disk, &id), replica.ledger().parts_at(proven))
+        });
         let (joined, parts) = asked.await?;
         if joined.is_none() && self.node.handle.past.may_have(&id.0) {
             let text = "this payment is only in the archive, which proves it with `smt_getReceipt`";
@@ -117,25 +144,36 @@ impl Paths {
             .filter(|(_, _, epoch)| *epoch <= proven)
             .ok_or_else(|| not_yet("no proof covers the payment yet"))?;
         let parts = parts.ok_or_else(|| {
-            not_yet("this node no longer has the state of the newest proof; try again after the next proof")
+            not_yet(
+                "this node no longer has the state of the newest proof; try again after the next \
+                 proof",
+            )
         })?;
         let path = || {
             let reader = self.node.committed();
             let (batch, _) = stored::batch(&reader, &batch)?;
             let payment = batch.payments.get(usize::from(index))?;
             let (_, transactions) = &*self.transactions_of(epoch)?;
-            let proof = transactions.prove(&payment.payment.slot(), &StoredHistory::new(&reader, proven)).ok()?;
+            let proof = transactions
+                .prove(&payment.payment.slot(), &StoredHistory::new(&reader, proven))
+                .ok()?;
             let path = light::payment(&place, &parts, payment, &proof)?;
             // Rows may be missing if this node has not executed the epoch itself.
             smt_verify::verify_path(&path, top.global.root().as_bytes()).is_ok().then_some(path)
         };
-        let missing = || RpcError::new(ErrorKind::Pruned, "this node has deleted data needed to prove this payment");
+        let missing = || {
+            RpcError::new(
+                ErrorKind::Pruned,
+                "this node has deleted data needed to prove this payment",
+            )
+        };
         let path = tokio::task::block_in_place(path).ok_or_else(missing)?;
         Ok(schema::PaymentProof { epoch: Decimal(epoch.0), light: HexBytes([file, path].concat()) })
     }
 
-    /// The body of an epoch with its transaction trie. The last result is cached, since a caller may ask for several payments of an
-    /// epoch. One epoch is read at a time, because that takes up to a tenth of a second.
+    /// The body of an epoch with its transaction trie. The last result is cached, since a caller
+    /// may ask for several payments of an epoch. One epoch is read at a time, because that takes up
+    /// to a tenth of a second.
     pub(crate) fn transactions_of(&self, epoch: Epoch) -> Option<Arc<(Body, Transactions)>> {
         let mut last = lock(&self.transactions);
         if let Some(kept) = last.as_ref().filter(|kept| kept.1.epoch() == epoch) {
@@ -151,7 +189,8 @@ impl Paths {
         if let Some((_, trie)) = lock(&self.accounts).as_ref().filter(|(kept, _)| *kept == epoch) {
             return Some(trie.clone());
         }
-        let accounts = self.node.ask(move |replica, _| replica.ledger().accounts_at(epoch)).await.ok()??;
+        let accounts =
+            self.node.ask(move |replica, _| replica.ledger().accounts_at(epoch)).await.ok()??;
         let trie = Arc::new(tokio::task::block_in_place(|| accounts.build()).ok()?);
         *lock(&self.accounts) = Some((epoch, trie.clone()));
         Some(trie)

@@ -1,8 +1,10 @@
-//! Serves global cuts, triangle by triangle, the headers that they are made of, and the hand-overs and links between headers.
+//! Serves global cuts, triangle by triangle, the headers that they are made of, and the hand-overs
+//! and links between headers.
 //!
-//! A replica knows the triangles that contain it. To reach another one, the node walks down from a known triangle. It requests the three
-//! parts of the next triangle from replicas inside it, and accepts them once two replicas agree and the parts combine to the known
-//! summary. An accepted result never changes, so it is cached.
+//! A replica knows the triangles that contain it. To reach another one, the node walks down from a
+//! known triangle. It requests the three parts of the next triangle from replicas inside it, and
+//! accepts them once two replicas agree and the parts combine to the known summary. An accepted
+//! result never changes, so it is cached.
 
 use crate::convert;
 use crate::forwarder::{Enough, Forwarder, Request, shuffled};
@@ -29,7 +31,8 @@ use std::time::Duration;
 /// Longest canonical summary: nine levels.
 const SUMMARY_BYTES_MAX: usize = 1024;
 
-/// A round that ended this long ago is *old*: a replica that has fetched its state since may lack its headers. Microseconds.
+/// A round that ended this long ago is *old*: a replica that has fetched its state since may lack
+/// its headers. Microseconds.
 const OLD_ROUND_US: u64 = 30_000_000;
 
 /// Shards of a triangle that are asked for its parts.
@@ -54,14 +57,18 @@ fn part(summary: &Summary) -> schema::Part {
 fn triangle(params: &schema::GlobalCutQuery, level: u8) -> Result<ShardAddress, RpcError> {
     let Some(word) = &params.triangle else { return Ok(ShardAddress::ROOT) };
     let parsed = word.0.parse::<ShardAddress>();
-    let triangle = parsed.map_err(|error| RpcError::new(ErrorKind::UnknownShard, error.to_string()))?;
+    let triangle =
+        parsed.map_err(|error| RpcError::new(ErrorKind::UnknownShard, error.to_string()))?;
     match triangle.level() {
         own if own > level => {
-            let text = format!("there is no triangle {triangle}: shards of this network have {level} trits");
+            let text = format!(
+                "there is no triangle {triangle}: shards of this network have {level} trits"
+            );
             Err(RpcError::new(ErrorKind::UnknownShard, text))
         }
         own if own == level && level > 0 => {
-            let text = format!("{triangle} is a single shard: smt_getSnapshot has its header of a round");
+            let text =
+                format!("{triangle} is a single shard: smt_getSnapshot has its header of a round");
             Err(RpcError::new(ErrorKind::InvalidParams, text))
         }
         _ => Ok(triangle),
@@ -70,7 +77,8 @@ fn triangle(params: &schema::GlobalCutQuery, level: u8) -> Result<ShardAddress, 
 
 /// The parts of a reply, if they make a triangle.
 fn fold_of(reply: &schema::GlobalCut) -> Option<Fold> {
-    let parts = reply.parts.iter().map(|part| Summary::from_bytes(&part.record.0, SUMMARY_BYTES_MAX).ok());
+    let parts =
+        reply.parts.iter().map(|part| Summary::from_bytes(&part.record.0, SUMMARY_BYTES_MAX).ok());
     let parts: Vec<Summary> = parts.collect::<Option<_>>()?;
     let summary = Summary::fold(reply.round.0, &parts.clone().try_into().ok()?)?;
     Some((summary, parts))
@@ -97,23 +105,37 @@ impl Snapshots {
         }
     }
 
-    fn known(&self, params: &schema::GlobalCutQuery, triangle: ShardAddress) -> Result<Fold, RpcError> {
+    fn known(
+        &self,
+        params: &schema::GlobalCutQuery,
+        triangle: ShardAddress,
+    ) -> Result<Fold, RpcError> {
         let folded = self.node.handle.folded();
         let round = params.round.map(|round| round.0).or_else(|| Some(folded.cut()?.round));
         let found = round.and_then(|round| folded.triangle(round, triangle));
-        found.ok_or_else(|| RpcError::new(ErrorKind::NotYet, "there is no cut of that round yet, or no longer"))
+        found.ok_or_else(|| {
+            RpcError::new(ErrorKind::NotYet, "there is no cut of that round yet, or no longer")
+        })
     }
 
     /// A triangle in a round, if this replica has folded it.
-    pub(crate) async fn get_global_cut(&self, params: schema::GlobalCutQuery) -> Result<schema::GlobalCut, RpcError> {
+    pub(crate) async fn get_global_cut(
+        &self,
+        params: schema::GlobalCutQuery,
+    ) -> Result<schema::GlobalCut, RpcError> {
         let triangle = triangle(&params, self.node.level())?;
         Ok(self.cut_reply(&self.known(&params, triangle)?))
     }
 
-    /// The newest certified header of a shard here that was stamped before a round ended. Of the own shard, `None` while
-    /// another one may be on its way, or this node may have missed it. A shard that has stopped stands with its last one, and one whose time
-    /// is ahead with the header that this replica has folded.
-    pub(crate) fn snapshot_of_round(&self, shard: ShardAddress, round: u64) -> Option<CertifiedHeader> {
+    /// The newest certified header of a shard here that was stamped before a round ended. Of the
+    /// own shard, `None` while another one may be on its way, or this node may have missed it. A
+    /// shard that has stopped stands with its last one, and one whose time is ahead with the header
+    /// that this replica has folded.
+    pub(crate) fn snapshot_of_round(
+        &self,
+        shard: ShardAddress,
+        round: u64,
+    ) -> Option<CertifiedHeader> {
         if let Some(epoch) = self.node.handle.folded().epoch_ahead(round, shard) {
             return self.node.certified(shard, epoch);
         }
@@ -137,22 +159,32 @@ impl Snapshots {
                 None => last = middle.saturating_sub(1),
             }
         }
-        let patience_us = u64::from(self.node.view.genesis.epoch_ms).saturating_mul(2_000).max(1_000_000);
+        let patience_us =
+            u64::from(self.node.view.genesis.epoch_ms).saturating_mul(2_000).max(1_000_000);
         // Others are asked only when the shard itself does not answer.
-        let has_waited =
-            || self.node.view.clock.now() > end_us.saturating_add(patience_us) && self.node.behind().is_none();
-        let is_followed =
-            || from(first).is_some_and(|next| !is_ahead(next.header.dense.time_us, self.node.view.clock.now()));
+        let has_waited = || {
+            self.node.view.clock.now() > end_us.saturating_add(patience_us)
+                && self.node.behind().is_none()
+        };
+        let is_followed = || {
+            from(first).is_some_and(|next| {
+                !is_ahead(next.header.dense.time_us, self.node.view.clock.now())
+            })
+        };
         let is_settled = !is_own || is_followed() || has_waited();
         found.filter(|_| is_settled)
     }
 
     /// A triangle in a round, found by walking down from one that this replica has folded.
-    pub(crate) async fn global_cut(&self, params: schema::GlobalCutQuery) -> Result<schema::GlobalCut, RpcError> {
+    pub(crate) async fn global_cut(
+        &self,
+        params: schema::GlobalCutQuery,
+    ) -> Result<schema::GlobalCut, RpcError> {
         let own = self.node.id();
         let wanted = triangle(&params, self.node.level())?;
         let above = (0..=wanted.level()).rev().filter_map(|level| wanted.prefix(level));
-        let start = above.into_iter().find(|above| is_in(&own.shard, above)).unwrap_or(ShardAddress::ROOT);
+        let start =
+            above.into_iter().find(|above| is_in(&own.shard, above)).unwrap_or(ShardAddress::ROOT);
         let mut fold = if own.is_follower() {
             // It takes no part in the hierarchy, and believes its shard's replicas.
             let query = schema::GlobalCutQuery { triangle: Some(start.into()), ..params };
@@ -168,32 +200,41 @@ impl Snapshots {
         };
         while fold.0.triangle != wanted {
             let next = fold.1.iter().find(|part| is_in(&wanted, &part.triangle));
-            let Some(next) = next else { return Err(RpcError::new(ErrorKind::Internal, "a triangle lacks a part")) };
+            let Some(next) = next else {
+                return Err(RpcError::new(ErrorKind::Internal, "a triangle lacks a part"));
+            };
             fold = self.parts_of(next).await?;
         }
         Ok(self.cut_reply(&fold))
     }
 
-    /// The parts of a triangle whose summary is known: those that fold to it, and that replicas of two shards serve. One alone could move
-    /// money from one part to another.
+    /// The parts of a triangle whose summary is known: those that fold to it, and that replicas of
+    /// two shards serve. One alone could move money from one part to another.
     async fn parts_of(&self, summary: &Summary) -> Result<Fold, RpcError> {
         let folded = self.node.handle.folded();
         let fits = |(known, _): &Fold| known.is_same_state(summary);
         if let Some(known) = folded.triangle(summary.round, summary.triangle).filter(fits) {
             return Ok(known);
         }
-        let query =
-            schema::GlobalCutQuery { round: Some(Decimal(summary.round)), triangle: Some(summary.triangle.into()) };
+        let query = schema::GlobalCutQuery {
+            round: Some(Decimal(summary.round)),
+            triangle: Some(summary.triangle.into()),
+        };
         let shards: Vec<ShardAddress> = summary.triangle.shards(self.node.level()).collect();
         // One of each of its parts: a whole part may be silent.
         let stride = shards.len().checked_div(ASKED_MAX).unwrap_or(1).max(1);
         let mut served: Vec<Fold> = Vec::new();
-        let mut why = RpcError::new(ErrorKind::NotYet, "no two replicas show the same state of that triangle");
+        let mut why = RpcError::new(
+            ErrorKind::NotYet,
+            "no two replicas show the same state of that triangle",
+        );
         for shard in shards.into_iter().step_by(stride) {
             let check = |reply: schema::GlobalCut| fold_of(&reply).filter(fits);
             match self.forwarder.forward_checked::<GetGlobalCut, _>(shard, &query, check).await {
                 Ok(fold) => {
-                    let is_same = |(_, parts): &Fold| parts.iter().zip(&fold.1).all(|(a, b)| a.is_same_state(b));
+                    let is_same = |(_, parts): &Fold| {
+                        parts.iter().zip(&fold.1).all(|(a, b)| a.is_same_state(b))
+                    };
                     if served.iter().any(is_same) {
                         folded.keep(fold.0.clone(), fold.1.clone());
                         return Ok(fold);
@@ -206,21 +247,28 @@ impl Snapshots {
         Err(why)
     }
 
-    /// A shard's header in a round or epoch. If the shard does not answer, others serve what they have: those of its triad, then those of its
-    /// district, which may have dealt with it. One honest answer is enough.
-    pub(crate) async fn snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
+    /// A shard's header in a round or epoch. If the shard does not answer, others serve what they
+    /// have: those of its triad, then those of its district, which may have dealt with it. One
+    /// honest answer is enough.
+    pub(crate) async fn snapshot(
+        &self,
+        params: schema::SnapshotQuery,
+    ) -> Result<schema::Snapshot, RpcError> {
         let shard = self.node.shard(&params.shard)?;
         if let Some(found) = self.of_old_round(shard, &params).await {
             return Ok(found);
         }
-        // A follower folds no rounds, so it cannot tell which header belongs to one while its shard's time is ahead.
+        // A follower folds no rounds, so it cannot tell which header belongs to one while its
+        // shard's time is ahead.
         if self.node.is_replica_of(shard)
             || (self.node.is_in(shard) && (params.round.is_none() || !self.node.is_time_ahead()))
         {
             return self.node.guard::<GetSnapshot>(self.get_snapshot(params)).await;
         }
         // Genesis headers are known everywhere, and others may have been seen here.
-        if let Some(seen) = params.epoch.and_then(|epoch| self.node.certified(shard, Epoch(epoch.0))) {
+        if let Some(seen) =
+            params.epoch.and_then(|epoch| self.node.certified(shard, Epoch(epoch.0)))
+        {
             return Ok(convert::snapshot(&seen));
         }
         let found = self.ask_for_snapshot(shard, &params).await;
@@ -243,7 +291,8 @@ impl Snapshots {
         Err(error)
     }
 
-    /// Asks the shard itself. Nothing proves that a header is the last of its round, so the newest of several replicas counts.
+    /// Asks the shard itself. Nothing proves that a header is the last of its round, so the newest
+    /// of several replicas counts.
     async fn ask_for_snapshot(
         &self,
         shard: ShardAddress,
@@ -252,29 +301,46 @@ impl Snapshots {
         if params.round.is_none() || params.epoch.is_some() {
             return self.forwarder.forward_checked::<GetSnapshot, _>(shard, params, Some).await;
         }
-        let check = |snapshot: schema::Snapshot| self.is_valid(shard, params, &snapshot).then_some(snapshot);
+        let check = |snapshot: schema::Snapshot| {
+            self.is_valid(shard, params, &snapshot).then_some(snapshot)
+        };
         let request = Request::of::<GetSnapshot>(params);
         let served = self.forwarder.ask_witnesses(shard, &request, Enough::OneHonest, check);
         served.await?.best(|snapshot| snapshot.epoch.0).map_err(|error| match error.kind {
             ErrorKind::NotYet | ErrorKind::ShardUnavailable => error,
             _ => {
-                let text = format!("shard {shard} serves no header of that round: {}", error.message);
+                let text =
+                    format!("shard {shard} serves no header of that round: {}", error.message);
                 RpcError::new(ErrorKind::ShardUnavailable, text)
             }
         })
     }
 
-    /// Whether a reply's header is certified, and not from after the round that was asked for, as far as its stamp tells.
-    fn is_valid(&self, shard: ShardAddress, params: &schema::SnapshotQuery, snapshot: &schema::Snapshot) -> bool {
+    /// Whether a reply's header is certified, and not from after the round that was asked for, as
+    /// far as its stamp tells.
+    fn is_valid(
+        &self,
+        shard: ShardAddress,
+        params: &schema::SnapshotQuery,
+        snapshot: &schema::Snapshot,
+    ) -> bool {
         let round = params.round.filter(|_| params.epoch.is_none());
         let end_us = round.map_or(u64::MAX, |round| self.node.handle.folded().end_us(round.0));
         let stamp_us = self.certified_header(shard, snapshot).map(|header| header.dense.time_us);
-        stamp_us.is_some_and(|stamp_us| stamp_us <= end_us || is_ahead(stamp_us, self.node.view.clock.now()))
+        stamp_us.is_some_and(|stamp_us| {
+            stamp_us <= end_us || is_ahead(stamp_us, self.node.view.clock.now())
+        })
     }
 
-    /// A shard's header in an old round, such as a proof round: the newest that any of its replicas serves.
-    async fn of_old_round(&self, shard: ShardAddress, params: &schema::SnapshotQuery) -> Option<schema::Snapshot> {
-        let end_us = self.node.handle.folded().end_us(params.round.filter(|_| params.epoch.is_none())?.0);
+    /// A shard's header in an old round, such as a proof round: the newest that any of its replicas
+    /// serves.
+    async fn of_old_round(
+        &self,
+        shard: ShardAddress,
+        params: &schema::SnapshotQuery,
+    ) -> Option<schema::Snapshot> {
+        let end_us =
+            self.node.handle.folded().end_us(params.round.filter(|_| params.epoch.is_none())?.0);
         if self.node.view.clock.now() < end_us.saturating_add(OLD_ROUND_US) {
             return None;
         }
@@ -282,8 +348,11 @@ impl Snapshots {
         let replicas = self.node.view.network.seats(shard);
         let request = Request::of::<GetSnapshot>(params);
         let asked = replicas.map(|node| self.forwarder.ask_replica(node, &request));
-        let mut served: Vec<schema::Snapshot> = join_all(asked).await.into_iter().flatten().collect();
-        served.extend(self.get_snapshot(params.clone()).await.ok().filter(|_| self.node.is_in(shard)));
+        let mut served: Vec<schema::Snapshot> =
+            join_all(asked).await.into_iter().flatten().collect();
+        served.extend(
+            self.get_snapshot(params.clone()).await.ok().filter(|_| self.node.is_in(shard)),
+        );
         served
             .into_iter()
             .filter(|snapshot| self.is_valid(shard, params, snapshot))
@@ -291,54 +360,89 @@ impl Snapshots {
     }
 
     /// A shard's hand-overs. Its own replicas learn of a new one first.
-    pub(crate) async fn hand_overs(&self, params: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
+    pub(crate) async fn hand_overs(
+        &self,
+        params: schema::HandOversQuery,
+    ) -> Result<schema::HandOvers, RpcError> {
         let shard = self.node.shard(&params.shard)?;
         let known = self.get_hand_overs(params.clone()).await?;
         if self.node.is_in(shard) {
             return Ok(known);
         }
         let check = |served: schema::HandOvers| self.continued(shard, &served);
-        Ok(self.forwarder.forward_checked::<GetHandOvers, _>(shard, &params, check).await.unwrap_or(known))
+        Ok(self
+            .forwarder
+            .forward_checked::<GetHandOvers, _>(shard, &params, check)
+            .await
+            .unwrap_or(known))
     }
 
-    /// The known hand-overs of a shard and the later ones in `served`; `None` if one of those is false.
-    fn continued(&self, shard: ShardAddress, served: &schema::HandOvers) -> Option<schema::HandOvers> {
+    /// The known hand-overs of a shard and the later ones in `served`; `None` if one of those is
+    /// false.
+    fn continued(
+        &self,
+        shard: ShardAddress,
+        served: &schema::HandOvers,
+    ) -> Option<schema::HandOvers> {
         let mut succession = Succession::clone(&*self.node.view.roster.of(shard)?);
         let known = succession.hand_overs().count();
         for later in smt_api::convert::hand_overs(served).ok()?.iter().skip(known) {
             succession.push(later, &RealChecker).ok()?;
         }
-        let hand_overs = succession.hand_overs().map(|hand_over| HexBytes(hand_over.to_bytes())).collect();
+        let hand_overs =
+            succession.hand_overs().map(|hand_over| HexBytes(hand_over.to_bytes())).collect();
         Some(schema::HandOvers { hand_overs })
     }
 
-    async fn snapshot_from(&self, other: ShardAddress, params: &schema::SnapshotQuery) -> Option<schema::Snapshot> {
+    async fn snapshot_from(
+        &self,
+        other: ShardAddress,
+        params: &schema::SnapshotQuery,
+    ) -> Option<schema::Snapshot> {
         let found = match self.node.is_in(other) {
             true => self.get_snapshot(params.clone()).await,
-            false => self.forwarder.ask_shard(other, &Request::of::<GetSnapshot>(params).within(Duration::ZERO)).await,
+            false => {
+                self.forwarder
+                    .ask_shard(other, &Request::of::<GetSnapshot>(params).within(Duration::ZERO))
+                    .await
+            }
         };
         found.ok()
     }
 
     /// The header of a reply, if the committee of its epoch has signed it.
-    fn certified_header(&self, shard: ShardAddress, snapshot: &schema::Snapshot) -> Option<SnapshotHeader> {
+    fn certified_header(
+        &self,
+        shard: ShardAddress,
+        snapshot: &schema::Snapshot,
+    ) -> Option<SnapshotHeader> {
         let succession = self.node.view.roster.of(shard)?;
         let header = SnapshotHeader::from_bytes(&snapshot.header.0, MAX_MESSAGE_BYTES).ok()?;
         let signatures = header_signatures(&snapshot.signatures).unwrap_or_default();
         let is_named = (header.epoch.0, header.digest().0) == (snapshot.epoch.0, snapshot.digest.0);
-        let is_signed = is_named && header.check_quorum(&signatures, succession.at(header.epoch), &RealChecker).is_ok();
+        let is_signed = is_named
+            && header.check_quorum(&signatures, succession.at(header.epoch), &RealChecker).is_ok();
         is_signed.then_some(header)
     }
 
     /// A shard's hand-overs as this node knows them.
-    pub(crate) async fn get_hand_overs(&self, params: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
+    pub(crate) async fn get_hand_overs(
+        &self,
+        params: schema::HandOversQuery,
+    ) -> Result<schema::HandOvers, RpcError> {
         let succession = self.node.view.roster.of(self.node.shard(&params.shard)?);
         let hand_overs = succession.iter().flat_map(|succession| succession.hand_overs());
-        Ok(schema::HandOvers { hand_overs: hand_overs.map(|hand_over| HexBytes(hand_over.to_bytes())).collect() })
+        Ok(schema::HandOvers {
+            hand_overs: hand_overs.map(|hand_over| HexBytes(hand_over.to_bytes())).collect(),
+        })
     }
 
-    /// A shard's header as this replica has it. Of other shards it has those of its triad, and those with whose credits it has dealt.
-    pub(crate) async fn get_snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
+    /// A shard's header as this replica has it. Of other shards it has those of its triad, and
+    /// those with whose credits it has dealt.
+    pub(crate) async fn get_snapshot(
+        &self,
+        params: schema::SnapshotQuery,
+    ) -> Result<schema::Snapshot, RpcError> {
         let shard = self.node.shard(&params.shard)?;
         let is_own = shard == self.node.id().shard;
         let newest = self.node.handle.status().epoch;
@@ -346,29 +450,36 @@ impl Snapshots {
         let certified = match (&params.epoch, &params.round) {
             (Some(epoch), _) => self.node.certified(shard, Epoch(epoch.0)),
             (None, Some(round)) => self.snapshot_of_round(shard, round.0),
-            (None, None) if is_own => {
-                (newest.saturating_sub(8)..=newest).rev().find_map(|epoch| self.node.certified(shard, Epoch(epoch)))
-            }
-            (None, None) => {
-                stored::newest_of(&self.node.committed(), shard).and_then(|epoch| self.node.certified(shard, epoch))
-            }
+            (None, None) if is_own => (newest.saturating_sub(8)..=newest)
+                .rev()
+                .find_map(|epoch| self.node.certified(shard, Epoch(epoch))),
+            (None, None) => stored::newest_of(&self.node.committed(), shard)
+                .and_then(|epoch| self.node.certified(shard, epoch)),
         };
         let is_deleted = is_own && params.epoch.is_some_and(|epoch| epoch.0 < first.0);
         let missing = || match is_deleted {
             true => node::pruned("the header of that epoch was deleted here", first),
-            false => RpcError::new(ErrorKind::NotYet, "this node has no certified header of that time yet"),
+            false => RpcError::new(
+                ErrorKind::NotYet,
+                "this node has no certified header of that time yet",
+            ),
         };
         Ok(convert::snapshot(&certified.ok_or_else(missing)?))
     }
 
-    /// A link from any replica of the shard that can make it. One that has fetched its state lacks the history before that.
+    /// A link from any replica of the shard that can make it. One that has fetched its state lacks
+    /// the history before that.
     pub(crate) async fn link(&self, params: schema::LinkQuery) -> Result<schema::Link, RpcError> {
         let shard = self.node.shard(&params.shard)?;
         let mut answer = match self.node.is_in(shard) {
             true => self.get_link(params.clone()).await,
-            false => Err(RpcError::new(ErrorKind::ShardUnavailable, format!("no replica of shard {shard} answers"))),
+            false => Err(RpcError::new(
+                ErrorKind::ShardUnavailable,
+                format!("no replica of shard {shard} answers"),
+            )),
         };
-        // Only the reader can check a link. If a replica lies, the reader's next request reaches another one.
+        // Only the reader can check a link. If a replica lies, the reader's next request reaches
+        // another one.
         self.node.handle.visits.reach(shard).await;
         let replicas = self.node.view.network.seats(shard);
         for node in shuffled(replicas.collect()) {
@@ -385,12 +496,16 @@ impl Snapshots {
     }
 
     /// A link between two epochs of this node's shard.
-    pub(crate) async fn get_link(&self, params: schema::LinkQuery) -> Result<schema::Link, RpcError> {
+    pub(crate) async fn get_link(
+        &self,
+        params: schema::LinkQuery,
+    ) -> Result<schema::Link, RpcError> {
         let (from, to) = (Epoch(params.from.0), Epoch(params.to.0));
         let shard = self.node.shard(&params.shard)?;
         let succession = self.node.view.roster.of(shard).filter(|_| shard == self.node.id().shard);
-        let succession = succession
-            .ok_or_else(|| RpcError::new(ErrorKind::UnknownShard, format!("this node is not in shard {shard}")))?;
+        let succession = succession.ok_or_else(|| {
+            RpcError::new(ErrorKind::UnknownShard, format!("this node is not in shard {shard}"))
+        })?;
         if to.0 > self.node.handle.status().epoch {
             return Err(RpcError::new(
                 ErrorKind::NotYet,

@@ -1,7 +1,9 @@
 //! Verifies and stores the proofs of this node's triangles.
 //!
-//! [`Held`] decides which proofs are kept. This module adds what needs keys or the store: the proof must verify, and no header in it may
-//! contradict what the node knows ([`ProofStore::check_header`]). The newest global proof is stored in a file, with the proofs below it.
+//! [`Held`] decides which proofs are kept. This module adds what needs keys or the store: the proof
+//! must verify, and no header in it may contradict what the node knows
+//! ([`ProofStore::check_header`]). The newest global proof is stored in a file, with the proofs
+//! below it.
 
 use crate::lock;
 use crate::node::Node;
@@ -20,12 +22,14 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
-/// Name of the file in the state directory: replies of `smt_getTriangleProof`, from the `Step` up to the root.
+/// Name of the file in the state directory: replies of `smt_getTriangleProof`, from the `Step` up
+/// to the root.
 const FILE: &str = "proven.json";
 /// Longest such file. In the highest network it has some 80 KB.
 const FILE_BYTES_MAX: usize = 1 << 20;
 
-/// A shard of the own triad counts as silent when its newest header is this many epochs old, and at least [`SILENCE_US_MIN`].
+/// A shard of the own triad counts as silent when its newest header is this many epochs old, and at
+/// least [`SILENCE_US_MIN`].
 const SILENT_EPOCHS: u64 = 10;
 const SILENCE_US_MIN: u64 = 10_000_000;
 
@@ -46,7 +50,10 @@ fn without_proofs() -> RpcError {
 
 fn refused(refusal: Refusal) -> RpcError {
     let may_pass = matches!(refusal, Refusal::Future(_) | Refusal::Path(_));
-    RpcError::new(if may_pass { ErrorKind::NotYet } else { ErrorKind::InvalidParams }, refusal.to_string())
+    RpcError::new(
+        if may_pass { ErrorKind::NotYet } else { ErrorKind::InvalidParams },
+        refusal.to_string(),
+    )
 }
 
 impl ProofStore {
@@ -61,7 +68,8 @@ impl ProofStore {
         *submitted = (submitted.0.saturating_add(1), Some(self.node.view.clock.now()));
     }
 
-    /// `None` on a network without proofs. Checking a network's own key takes far too long to do it for each request.
+    /// `None` on a network without proofs. Checking a network's own key takes far too long to do it
+    /// for each request.
     pub(crate) fn light_key(&self) -> Option<&LightKey> {
         // With an invalid key there would be no genesis hash and no replica.
         self.light_key.get_or_init(|| LightKey::of(&self.node.view.genesis).ok().flatten()).as_ref()
@@ -74,19 +82,27 @@ impl ProofStore {
             let tiling = Tiling::new(genesis.level, genesis.committees.first()?.len())?;
             let rounds = Rounds::new(tiling, self.node.handle.folded().end_us(1));
             let (shard, network) = (self.node.id().shard, &self.node.view.network);
-            Held::new(shard, tiling, rounds, &network.genesis_headers, &network.genesis_tree).map(Mutex::new)
+            Held::new(shard, tiling, rounds, &network.genesis_headers, &network.genesis_tree)
+                .map(Mutex::new)
         };
         self.held.get_or_init(empty).as_ref().map(lock).ok_or_else(without_proofs)
     }
 
     fn keys(&self) -> Result<&Keys, RpcError> {
-        let key = self.node.view.proof_key.get_or_init(|| NetworkKey::of(&self.node.view.genesis).ok().flatten());
+        let key = self
+            .node
+            .view
+            .proof_key
+            .get_or_init(|| NetworkKey::of(&self.node.view.genesis).ok().flatten());
         key.as_ref().map(|key| &key.keys).ok_or_else(without_proofs)
     }
 
     /// The newest proof of the whole network.
     pub(crate) fn top(&self) -> Result<Arc<Top>, RpcError> {
-        self.held()?.top().cloned().ok_or_else(|| RpcError::new(ErrorKind::NotYet, "nothing is proven yet"))
+        self.held()?
+            .top()
+            .cloned()
+            .ok_or_else(|| RpcError::new(ErrorKind::NotYet, "nothing is proven yet"))
     }
 
     /// The newest epoch of this shard that is proven.
@@ -105,11 +121,16 @@ impl ProofStore {
             keys: keys.hash(),
             tiling: keys.tiling(),
         });
-        let unfit = || RpcError::new(ErrorKind::Internal, "the newest proof is not about the whole network");
+        let unfit = || {
+            RpcError::new(ErrorKind::Internal, "the newest proof is not about the whole network")
+        };
         origin.proof_file(&top.global.proof).ok_or_else(unfit)
     }
 
-    pub(crate) async fn get_global_proof(&self, _: schema::Empty) -> Result<schema::GlobalProof, RpcError> {
+    pub(crate) async fn get_global_proof(
+        &self,
+        _: schema::Empty,
+    ) -> Result<schema::GlobalProof, RpcError> {
         let top = self.top()?;
         Ok(schema::GlobalProof {
             epochs: Decimal(top.global.proof.claim.epochs),
@@ -117,7 +138,10 @@ impl ProofStore {
         })
     }
 
-    pub(crate) async fn get_proof_status(&self, _: schema::Empty) -> Result<schema::ProofStatus, RpcError> {
+    pub(crate) async fn get_proof_status(
+        &self,
+        _: schema::Empty,
+    ) -> Result<schema::ProofStatus, RpcError> {
         let (top, (submitted, submitted_us)) = (self.top().ok(), *lock(&self.submitted));
         let claim = top.as_ref().map(|top| &top.global.proof.claim);
         Ok(schema::ProofStatus {
@@ -131,14 +155,15 @@ impl ProofStore {
 
     fn why_no_proof(&self) -> String {
         match self.node.view.about.prover.get() {
-            Some(Ok(())) => {
-                "A prover was started with this network, and has not finished its first proof yet.".to_owned()
-            }
+            Some(Ok(())) => "A prover was started with this network, and has not finished its \
+                             first proof yet."
+                .to_owned(),
             Some(Err(why)) => format!("No prover runs, because {why}."),
             None if self.held().is_err() => {
                 "This network has no proofs, because its genesis names no verifying key.".to_owned()
             }
-            None => "No prover has sent a proof to this node or its peers. Anybody can run one with `smt-node prove`."
+            None => "No prover has sent a proof to this node or its peers. Anybody can run one \
+                     with `smt-node prove`."
                 .to_owned(),
         }
     }
@@ -147,19 +172,26 @@ impl ProofStore {
     pub(crate) fn provable(&self, word: &ShardWord) -> Result<ShardAddress, RpcError> {
         let longest = self.held()?.tiling().step_level();
         let unknown = |text: String| RpcError::new(ErrorKind::UnknownShard, text);
-        let triangle = word.0.parse::<ShardAddress>().map_err(|error| unknown(error.to_string()))?;
+        let triangle =
+            word.0.parse::<ShardAddress>().map_err(|error| unknown(error.to_string()))?;
         match triangle.prefix(longest).filter(|step| *step != triangle) {
-            Some(step) => Err(unknown(format!("triangle {triangle} has no proof of its own: it is part of {step}"))),
+            Some(step) => Err(unknown(format!(
+                "triangle {triangle} has no proof of its own: it is part of {step}"
+            ))),
             None => Ok(triangle),
         }
     }
 
-    /// Reads and checks a proof; `None` if it is not news. Takes some 3 ms for it and for each part, and half a millisecond per header.
+    /// Reads and checks a proof; `None` if it is not news. Takes some 3 ms for it and for each
+    /// part, and half a millisecond per header.
     ///
     /// # Errors
-    /// [`ErrorKind::InvalidParams`] if it is invalid, or contradicts what this node knows; [`ErrorKind::NotYet`] if this node is still
-    /// waiting for a header or a proof below it.
-    pub(crate) fn check_proof(&self, wire: &schema::TriangleProof) -> Result<Option<RoundProof>, RpcError> {
+    /// [`ErrorKind::InvalidParams`] if it is invalid, or contradicts what this node knows;
+    /// [`ErrorKind::NotYet`] if this node is still waiting for a header or a proof below it.
+    pub(crate) fn check_proof(
+        &self,
+        wire: &schema::TriangleProof,
+    ) -> Result<Option<RoundProof>, RpcError> {
         let (triangle, keys) = (self.provable(&wire.triangle)?, self.keys()?);
         let origin = self.held()?.origin(triangle).map_err(refused)?;
         let offered = RoundProof::from_wire(wire, keys.tiling(), triangle, Some(origin))
@@ -169,7 +201,8 @@ impl ProofStore {
         }
         // The parts' origins hash to the triangle's, which was just compared with genesis.
         let is_invalid = |proof: &&TriangleProof| !keys.verify(proof, &proof.claim.origin);
-        if let Some(invalid) = [&offered.proof].into_iter().chain(offered.parts()).find(is_invalid) {
+        if let Some(invalid) = [&offered.proof].into_iter().chain(offered.parts()).find(is_invalid)
+        {
             let text = format!(
                 "the proof of triangle {} is damaged, or of other headers or another network",
                 invalid.triangle
@@ -185,39 +218,53 @@ impl ProofStore {
         let is_taken = self.held()?.take(checked, self.node.view.clock.now()).map_err(refused)?;
         if is_taken && checked.triangle() == ShardAddress::ROOT {
             let top = self.top()?;
-            let path: Vec<_> = top.lower.iter().chain([&top.global]).map(RoundProof::to_wire).collect();
-            // A lost file only costs a request to another replica, so a full disk is no reason to refuse a proof.
-            if let Err(error) = durable::replace(&self.proven_file(), &serde_json::to_vec(&path).unwrap_or_default()) {
+            let path: Vec<_> =
+                top.lower.iter().chain([&top.global]).map(RoundProof::to_wire).collect();
+            // A lost file only costs a request to another replica, so a full disk is no reason to
+            // refuse a proof.
+            if let Err(error) = durable::replace(
+                &self.proven_file(),
+                &serde_json::to_vec(&path).unwrap_or_default(),
+            ) {
                 tracing::warn!(%error, "cannot store the newest proof");
             }
         }
         Ok(is_taken)
     }
 
-    /// Compares a proven header with what this node knows of its shard. The circuit does not know which committees have closed, or what else
-    /// a committee has signed. So leaked or dishonest keys could prove a header from which no further proof can start.
+    /// Compares a proven header with what this node knows of its shard. The circuit does not know
+    /// which committees have closed, or what else a committee has signed. So leaked or dishonest
+    /// keys could prove a header from which no further proof can start.
     ///
-    /// A node knows the committees of all shards, but stores only some headers of shards outside its triad. A header that it has no reason
-    /// to expect is accepted on the strength of the proof.
+    /// A node knows the committees of all shards, but stores only some headers of shards outside
+    /// its triad. A header that it has no reason to expect is accepted on the strength of the
+    /// proof.
     fn check_header(&self, header: &SnapshotHeader) -> Result<(), RpcError> {
         let (shard, epoch) = (header.shard, header.epoch);
         let contradicts = || {
             let text = format!(
-                "headers: that of shard {shard}, epoch {epoch}, contradicts what this node has seen of the shard"
+                "headers: that of shard {shard}, epoch {epoch}, contradicts what this node has \
+                 seen of the shard"
             );
             Err(RpcError::new(ErrorKind::InvalidParams, text))
         };
         if let Some(seen) = self.node.certified(shard, epoch) {
             return if seen.header == *header { Ok(()) } else { contradicts() };
         }
-        match stored::headers(&self.node.committed(), shard, epoch, 1).pop().map(|certified| certified.header) {
+        match stored::headers(&self.node.committed(), shard, epoch, 1)
+            .pop()
+            .map(|certified| certified.header)
+        {
             Some(later)
-                if header.lamport > later.lamport || header.dense > later.dense || !header.levels.le(&later.levels) =>
+                if header.lamport > later.lamport
+                    || header.dense > later.dense
+                    || !header.levels.le(&later.levels) =>
             {
                 return contradicts();
             }
             None if self.expects_headers(shard) => {
-                let text = format!("this node has no header of shard {shard} from epoch {epoch} on yet");
+                let text =
+                    format!("this node has no header of shard {shard} from epoch {epoch} on yet");
                 return Err(RpcError::new(ErrorKind::NotYet, text));
             }
             _ => {}
@@ -229,20 +276,27 @@ impl ProofStore {
         {
             return Ok(());
         }
-        if last.is_some() || matches!(self.node.view.roster.signer_of(header), Err(Refused::Closed(_))) {
+        if last.is_some()
+            || matches!(self.node.view.roster.signer_of(header), Err(Refused::Closed(_)))
+        {
             return contradicts();
         }
         // This makes the node ask the shard's replicas for their hand-overs.
-        for (node, _) in self.node.view.peer_book.all().into_iter().filter(|(node, _)| node.shard == shard) {
+        for (node, _) in
+            self.node.view.peer_book.all().into_iter().filter(|(node, _)| node.shard == shard)
+        {
             self.node.handle.refused(node, &Refused::Unknown("header"));
         }
-        let text = format!("this node does not know the committees that shard {shard} names in epoch {epoch} yet");
+        let text = format!(
+            "this node does not know the committees that shard {shard} names in epoch {epoch} yet"
+        );
         Err(RpcError::new(ErrorKind::NotYet, text))
     }
 
-    /// Whether the newest headers of a shard reach this node: those of its own shard, and for a replica those of its triad. A silent shard is
-    /// not waited for, because nobody repeats its last header for a replica that has missed it. Nor is one whose time is far ahead,
-    /// because its stamps do not show whether it is silent.
+    /// Whether the newest headers of a shard reach this node: those of its own shard, and for a
+    /// replica those of its triad. A silent shard is not waited for, because nobody repeats its
+    /// last header for a replica that has missed it. Nor is one whose time is far ahead, because
+    /// its stamps do not show whether it is silent.
     fn expects_headers(&self, shard: ShardAddress) -> bool {
         let node = self.node.id();
         if shard == node.shard || node.is_follower() || shard.parent() != node.shard.parent() {
@@ -250,9 +304,11 @@ impl ProofStore {
         }
         let epoch_us = u64::from(self.node.view.genesis.epoch_ms).saturating_mul(1_000);
         let silence_us = epoch_us.saturating_mul(SILENT_EPOCHS).max(SILENCE_US_MIN);
-        let newest =
-            stored::newest_of(&self.node.committed(), shard).and_then(|epoch| self.node.certified(shard, epoch));
-        newest.is_some_and(|newest| self.node.view.clock.now().abs_diff(newest.header.dense.time_us) < silence_us)
+        let newest = stored::newest_of(&self.node.committed(), shard)
+            .and_then(|epoch| self.node.certified(shard, epoch));
+        newest.is_some_and(|newest| {
+            self.node.view.clock.now().abs_diff(newest.header.dense.time_us) < silence_us
+        })
     }
 
     fn proven_file(&self) -> PathBuf {
@@ -262,16 +318,16 @@ impl ProofStore {
     /// Reads the stored proofs.
     pub(crate) fn restore_proof(&self) {
         let stored = match durable::read(&self.proven_file(), FILE_BYTES_MAX) {
-            Ok(bytes) => {
-                serde_json::from_slice::<Vec<schema::TriangleProof>>(&bytes).map_err(|error| error.to_string())
-            }
+            Ok(bytes) => serde_json::from_slice::<Vec<schema::TriangleProof>>(&bytes)
+                .map_err(|error| error.to_string()),
             Err(error) if error.kind() == io::ErrorKind::NotFound => return,
             Err(error) => Err(error.to_string()),
         };
         let restore = |wire: &schema::TriangleProof| {
             self.check_proof(wire)?.map_or(Ok(()), |checked| self.keep_proof(&checked).map(drop))
         };
-        if let Err(error) = stored.and_then(|path| path.iter().try_for_each(restore).map_err(|error| error.to_string()))
+        if let Err(error) = stored
+            .and_then(|path| path.iter().try_for_each(restore).map_err(|error| error.to_string()))
         {
             tracing::warn!(%error, "cannot use the stored proof; asking other replicas");
         }

@@ -1,7 +1,7 @@
 //! Enforces the [`Audience`](smt_api::access::Audience) of each method on a closed network.
 //!
-//! The replica that has the data decides, so a forwarded call meets the same checks as a direct one. `docs/concepts/privacy.md` states the
-//! rules for users.
+//! The replica that has the data decides, so a forwarded call meets the same checks as a direct
+//! one. `docs/concepts/privacy.md` states the rules for users.
 
 use crate::context;
 use crate::node::Node;
@@ -39,7 +39,8 @@ macro_rules! checks {
     };
     (SoleOwner) => {
         checks!(owned);
-        // This is checked afterwards, because the answer may be of a newer state than the request has met.
+        // This is checked afterwards, because the answer may be of a newer state than the request
+        // has met.
         fn screen(node: &Node, _: &mut Self::Reply) -> Result<(), RpcError> {
             check_sole_owner(node)
         }
@@ -65,14 +66,17 @@ macro_rules! access {
 for_each_method!(access);
 
 pub(super) fn logged_in() -> Result<Address, RpcError> {
-    let text = "this network is closed, so only an object's owner may see this: log in with the owner's key";
+    let text = "this network is closed, so only an object's owner may see this: log in with the \
+                owner's key";
     context::viewer().ok_or_else(|| RpcError::new(ErrorKind::LoginRequired, text))
 }
 
 /// Refuses all viewers but `owner`. Built-in objects have none.
 pub(crate) fn check_owner(owner: Option<Address>) -> Result<(), RpcError> {
     let text = match owner {
-        None => "this network is closed, so nobody may see the state or the log of a built-in object",
+        None => {
+            "this network is closed, so nobody may see the state or the log of a built-in object"
+        }
         Some(owner) if owner == logged_in()? => return Ok(()),
         Some(_) => "this network is closed, and the key that has logged in does not own the object",
     };
@@ -89,8 +93,8 @@ fn check_sole_owner(node: &Node) -> Result<(), RpcError> {
     if tokio::task::block_in_place(|| live.instances().all(|(_, found)| found.owner == viewer)) {
         return Ok(());
     }
-    let text =
-        "this network is closed, and a proof would reveal hashes of the objects that other keys own in this shard";
+    let text = "this network is closed, and a proof would reveal hashes of the objects that other \
+                keys own in this shard";
     Err(RpcError::new(ErrorKind::AccessDenied, text))
 }
 
@@ -111,7 +115,10 @@ impl Redact for OperationRecord {
         let viewer = logged_in()?;
         if !is_viewers(node, &self.object) {
             if node.address(&self.caller)? != viewer {
-                return Err(RpcError::new(ErrorKind::UnknownOperation, "this key has no operation with this id"));
+                return Err(RpcError::new(
+                    ErrorKind::UnknownOperation,
+                    "this key has no operation with this id",
+                ));
             }
             self.log = None;
         }
@@ -137,9 +144,11 @@ impl Redact for schema::Operations {
 impl Redact for schema::Replayed {
     /// The ledger lists only the entries of the operation's own object.
     fn redact(&mut self, node: &Node) -> Result<(), RpcError> {
-        // The fuel is that of the whole operation, and would show what other owners' objects have done in it.
+        // The fuel is that of the whole operation, and would show what other owners' objects have
+        // done in it.
         if self.operation.origin == schema::Origin::Call {
-            let text = "this network is closed, so replay the operation at the object where it began";
+            let text =
+                "this network is closed, so replay the operation at the object where it began";
             return Err(RpcError::new(ErrorKind::AccessDenied, text));
         }
         self.operation.redact(node)
@@ -149,7 +158,8 @@ impl Redact for schema::Replayed {
 impl Redact for schema::EpochRows {
     /// A page without the operations of other owners would look complete, so nobody gets one.
     fn redact(&mut self, _: &Node) -> Result<(), RpcError> {
-        let text = "this network is closed, so only its operators may see everything: they export it with `smt-node archive export`";
+        let text = "this network is closed, so only its operators may see everything: they export \
+                    it with `smt-node archive export`";
         Err(RpcError::new(ErrorKind::AccessDenied, text))
     }
 }
@@ -169,7 +179,16 @@ impl Redact for schema::ScheduledCalls {
 impl Redact for schema::Activity {
     /// The same for owners, because all viewers share the answer for the whole network.
     fn redact(&mut self, _: &Node) -> Result<(), RpcError> {
-        let Self { operations, objects, time_us: _, step_ms: _, series: _, payments: _, shards, silent: _ } = self;
+        let Self {
+            operations,
+            objects,
+            time_us: _,
+            step_ms: _,
+            series: _,
+            payments: _,
+            shards,
+            silent: _,
+        } = self;
         operations.clear();
         objects.clear();
         // In a quiet shard they are those of a single call, and show which branch it has taken.

@@ -1,7 +1,8 @@
 //! `smt_getActivity` and `smt_getTiming`.
 //!
-//! The node that is called asks one replica of each shard of its district. That one knows the shard's rates, operations and objects. It asks its committee for
-//! the payments, because only a payment's gateway has measured it. Each level reuses its answer for half a second.
+//! The node that is called asks one replica of each shard of its district. That one knows the
+//! shard's rates, operations and objects. It asks its committee for the payments, because only a
+//! payment's gateway has measured it. Each level reuses its answer for half a second.
 
 mod merge;
 mod objects;
@@ -16,7 +17,9 @@ use futures::future::join_all;
 use merge::merge;
 use smt_api::convert::address_text;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::schema::{self, Activity, ActivityQuery, ActivityStep, RecentPayment, ShardStatus, Timing};
+use smt_api::schema::{
+    self, Activity, ActivityQuery, ActivityStep, RecentPayment, ShardStatus, Timing,
+};
 use smt_api::wire::Decimal;
 use smt_consensus::stored;
 use smt_consensus::topology::district;
@@ -36,7 +39,8 @@ pub(crate) const GATEWAY: Duration = Duration::from_millis(800);
 /// Time limit for a shard, after which it counts as silent.
 const SHARD: Duration = Duration::from_millis(2_500);
 
-/// Collects the activity of this replica, of its shard and of the network, and keeps the last result of each.
+/// Collects the activity of this replica, of its shard and of the network, and keeps the last
+/// result of each.
 pub(crate) struct Monitor {
     node: Node,
     forwarder: Arc<Forwarder>,
@@ -48,9 +52,23 @@ pub(crate) struct Monitor {
 }
 
 impl Monitor {
-    pub(crate) fn new(node: Node, forwarder: Arc<Forwarder>, lookup: Arc<Lookup>, status: Arc<Status>) -> Monitor {
-        let (gateway_activity, shard_activity, network_activity) = (Reused::new(), Reused::new(), Reused::new());
-        Monitor { node, forwarder, lookup, status, gateway_activity, shard_activity, network_activity }
+    pub(crate) fn new(
+        node: Node,
+        forwarder: Arc<Forwarder>,
+        lookup: Arc<Lookup>,
+        status: Arc<Status>,
+    ) -> Monitor {
+        let (gateway_activity, shard_activity, network_activity) =
+            (Reused::new(), Reused::new(), Reused::new());
+        Monitor {
+            node,
+            forwarder,
+            lookup,
+            status,
+            gateway_activity,
+            shard_activity,
+            network_activity,
+        }
     }
 
     /// The activity of the own district. `of_shard` must give every viewer the same.
@@ -60,14 +78,17 @@ impl Monitor {
     {
         let collect = async {
             let shards: Vec<_> = district(self.node.id().shard).shards(self.node.level()).collect();
-            let answers = join_all(shards.iter().map(|shard| tokio::time::timeout(SHARD, of_shard(*shard)))).await;
+            let answers =
+                join_all(shards.iter().map(|shard| tokio::time::timeout(SHARD, of_shard(*shard))))
+                    .await;
             let (mut parts, mut statuses, mut silent) = (Vec::new(), Vec::new(), Vec::new());
             for (shard, answer) in shards.into_iter().zip(answers) {
                 let Ok(Ok(mut part)) = answer else {
                     silent.push(shard.into());
                     continue;
                 };
-                let status = part.shards.pop().filter(|status| status.connected.len() <= MAX_REPLICAS);
+                let status =
+                    part.shards.pop().filter(|status| status.connected.len() <= MAX_REPLICAS);
                 statuses.extend(status.map(|status| ShardStatus { shard: shard.into(), ..status }));
                 parts.push(part);
             }
@@ -83,19 +104,29 @@ impl Monitor {
 
     async fn collect_activity(&self) -> Result<Activity, RpcError> {
         let me = self.node.id();
-        let asked = self.node.ask(|replica, _| (replica.committee().clone(), replica.misbehaviour()));
+        let asked =
+            self.node.ask(|replica, _| (replica.committee().clone(), replica.misbehaviour()));
         let (committee, evidence) = asked.await?;
         let others = committee.indices().filter(|replica| *replica != me.replica);
         let request = Request::query(TIMED, &()).within(GATEWAY);
-        let answers = join_all(others.map(|replica| self.forwarder.ask_replica(NodeId { replica, ..me }, &request)));
+        let answers = join_all(
+            others.map(|replica| self.forwarder.ask_replica(NodeId { replica, ..me }, &request)),
+        );
         // They speak only of payments.
-        let timed = |Activity { series, payments, .. }| Activity { series, payments, ..Activity::default() };
+        let timed = |Activity { series, payments, .. }| Activity {
+            series,
+            payments,
+            ..Activity::default()
+        };
         let mut parts: Vec<Activity> = answers.await.into_iter().flatten().map(timed).collect();
         let now_us = self.node.view.clock.now();
         let live = self.node.handle.live_objects()?;
         parts.extend([self.timed().await, self.rates(now_us)]);
         parts.push(block_in_place(|| objects::list(&self.node, &live, now_us)));
-        Ok(Activity { shards: vec![self.shard_status(&live, evidence, now_us)], ..merge(parts, now_us) })
+        Ok(Activity {
+            shards: vec![self.shard_status(&live, evidence, now_us)],
+            ..merge(parts, now_us)
+        })
     }
 
     fn shard_status(&self, live: &LiveObjects, evidence: usize, now_us: u64) -> ShardStatus {
@@ -106,7 +137,12 @@ impl Monitor {
             shard: self.node.id().shard.into(),
             epoch: Decimal(self.node.handle.status().epoch),
             readiness: self.status.signs().health().readiness,
-            connected: self.node.connected_replicas().into_iter().map(|replica| replica.0).collect(),
+            connected: self
+                .node
+                .connected_replicas()
+                .into_iter()
+                .map(|replica| replica.0)
+                .collect(),
             payments: Decimal(payments.count),
             operations: Decimal(operations.count),
             fuel: Some(Decimal(operations.fuel)),
@@ -118,13 +154,22 @@ impl Monitor {
 
     /// The shard's rates since this replica has started.
     fn rates(&self, now_us: u64) -> Activity {
-        let (recent, started_us) =
-            (&self.node.handle.events.recent, now_us.saturating_sub(self.node.handle.pulse().uptime_us));
-        let series = step_starts(now_us).filter(|start| start.saturating_add(STEP_US) > started_us).map(|start| {
-            let payments = Decimal(recent.payments().step(start).count);
-            let operations = Decimal(recent.operations().step(start).count);
-            ActivityStep { time_us: Decimal(start), payments, operations, ..ActivityStep::default() }
-        });
+        let (recent, started_us) = (
+            &self.node.handle.events.recent,
+            now_us.saturating_sub(self.node.handle.pulse().uptime_us),
+        );
+        let series = step_starts(now_us)
+            .filter(|start| start.saturating_add(STEP_US) > started_us)
+            .map(|start| {
+                let payments = Decimal(recent.payments().step(start).count);
+                let operations = Decimal(recent.operations().step(start).count);
+                ActivityStep {
+                    time_us: Decimal(start),
+                    payments,
+                    operations,
+                    ..ActivityStep::default()
+                }
+            });
         Activity { series: series.collect(), ..Activity::default() }
     }
 
@@ -177,9 +222,11 @@ impl Monitor {
         let Some(position) = self.lookup.transaction(&params.id.into()).await?.batch else {
             return Ok(Timing::default());
         };
-        let stored = block_in_place(|| stored::batch(&self.node.committed(), &Digest(position.header.0)));
-        let (batch, _) =
-            stored.ok_or_else(|| RpcError::new(ErrorKind::Pruned, "the payment's batch was deleted here"))?;
+        let stored =
+            block_in_place(|| stored::batch(&self.node.committed(), &Digest(position.header.0)));
+        let (batch, _) = stored.ok_or_else(|| {
+            RpcError::new(ErrorKind::Pruned, "the payment's batch was deleted here")
+        })?;
         let gateway = NodeId { replica: ReplicaIndex(position.gateway), ..self.node.id() };
         let final_us = if gateway == self.node.id() {
             self.time_to_final(&params)

@@ -1,7 +1,8 @@
-//! Logs what an operator needs to know: each change of readiness, peers, signing seats and sequencer, and the progress of each minute.
+//! Logs what an operator needs to know: each change of readiness, peers, signing seats and
+//! sequencer, and the progress of each minute.
 //!
-//! A task of its own compares the node's state twice a second. So the log agrees with `status`, and a peer that connects and disconnects
-//! all the time cannot flood it.
+//! A task of its own compares the node's state twice a second. So the log agrees with `status`, and
+//! a peer that connects and disconnects all the time cannot flood it.
 
 use super::{Status, signing};
 use smt_api::schema::Readiness;
@@ -34,8 +35,14 @@ struct Logged {
 /// Runs until it is aborted.
 pub(crate) async fn log(status: Arc<Status>) {
     let (peers, silent_seats) = Default::default();
-    let mut logged =
-        Logged { readiness: None, peers, silent_seats, sequencer: None, progress_at: Instant::now(), payments: 0 };
+    let mut logged = Logged {
+        readiness: None,
+        peers,
+        silent_seats,
+        sequencer: None,
+        progress_at: Instant::now(),
+        payments: 0,
+    };
     loop {
         sleep(INTERVAL).await;
         logged.peers(&status);
@@ -52,12 +59,21 @@ impl Logged {
     fn peers(&mut self, status: &Status) {
         let (view, node) = (&status.node.view, status.node.id());
         let partners = view.network.partners(node);
-        let connected =
-            status.node.handle.swarm().connected().into_iter().filter_map(|peer| view.peer_book.node(&peer));
+        let connected = status
+            .node
+            .handle
+            .swarm()
+            .connected()
+            .into_iter()
+            .filter_map(|peer| view.peer_book.node(&peer));
         let peers: BTreeSet<NodeId> =
             connected.filter(|peer| peer.shard == node.shard || partners.contains(peer)).collect();
-        peers.difference(&self.peers).for_each(|peer| info!(%node, %peer, "connected to a replica"));
-        self.peers.difference(&peers).for_each(|peer| info!(%node, %peer, "lost the connection to a replica"));
+        peers
+            .difference(&self.peers)
+            .for_each(|peer| info!(%node, %peer, "connected to a replica"));
+        self.peers
+            .difference(&peers)
+            .for_each(|peer| info!(%node, %peer, "lost the connection to a replica"));
         self.peers = peers;
     }
 
@@ -65,7 +81,8 @@ impl Logged {
         let (node, signs) = (status.node.id(), status.signs());
         // A seat has not had the time to sign if this node or the committee is new.
         let silence_max_us = signing::silence_max_us(&status.node);
-        let is_new = signs.pulse.uptime_us <= silence_max_us || signs.signing() == 0 && signs.behind.is_none();
+        let is_new = signs.pulse.uptime_us <= silence_max_us
+            || signs.signing() == 0 && signs.behind.is_none();
         for signing::Signing { seat, signs, .. } in signs.seats.into_iter().filter(|_| !is_new) {
             if signs && self.silent_seats.remove(&seat) {
                 info!(%node, %seat, "a seat signs again");
@@ -93,7 +110,8 @@ impl Logged {
         let (node, signs) = (status.node.id(), status.signs());
         let total = signs.pulse.reached(Stage::Final);
         let payments = total.saturating_sub(std::mem::replace(&mut self.payments, total));
-        let (state, epoch, peers) = (signs.health().readiness.word(), signs.status.epoch, self.peers.len());
+        let (state, epoch, peers) =
+            (signs.health().readiness.word(), signs.status.epoch, self.peers.len());
         info!(%node, state, epoch, payments, peers, signing = (!signs.follows).then(|| signs.signing()), "progress of the last minute");
         self.progress_at = Instant::now();
     }

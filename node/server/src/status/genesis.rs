@@ -1,4 +1,5 @@
-//! `smt_getGenesis`. No reply grows with the network: it has the committees of one district, or one part of a long file.
+//! `smt_getGenesis`. No reply grows with the network: it has the committees of one district, or one
+//! part of a long file.
 
 use crate::node::Node;
 use crate::proofs::store::ProofStore;
@@ -23,10 +24,17 @@ impl GenesisFile {
         GenesisFile { node, proofs, file: OnceLock::new() }
     }
 
-    pub(crate) async fn get_genesis(&self, params: schema::GenesisQuery) -> Result<schema::GenesisReply, RpcError> {
+    pub(crate) async fn get_genesis(
+        &self,
+        params: schema::GenesisQuery,
+    ) -> Result<schema::GenesisReply, RpcError> {
         let (genesis, network) = (&self.node.view.genesis, &self.node.view.network);
-        let (file, file_digest) = self.file.get_or_init(|| (genesis.to_bytes(), genesis.file_digest()));
-        let shards = self.listed_triangle(&params)?.shards(genesis.level).filter(|_| params.offset.is_none());
+        let (file, file_digest) =
+            self.file.get_or_init(|| (genesis.to_bytes(), genesis.file_digest()));
+        let shards = self
+            .listed_triangle(&params)?
+            .shards(genesis.level)
+            .filter(|_| params.offset.is_none());
         let is_short = file.len() <= GENESIS_PART_BYTES;
         let key = self.proofs.light_key();
         Ok(schema::GenesisReply {
@@ -52,25 +60,33 @@ impl GenesisFile {
         let own = self.node.id().shard;
         let Some(word) = &params.triangle else { return Ok(district(own)) };
         let (least, most) = (district(own).level(), own.level());
-        let found = word.0.parse().ok().filter(|triangle: &ShardAddress| (least..=most).contains(&triangle.level()));
-        let rule = || format!("triangle must have at most 27 shards: a word of {least} to {most} trits");
+        let found = word
+            .0
+            .parse()
+            .ok()
+            .filter(|triangle: &ShardAddress| (least..=most).contains(&triangle.level()));
+        let rule =
+            || format!("triangle must have at most 27 shards: a word of {least} to {most} trits");
         found.ok_or_else(|| RpcError::new(ErrorKind::InvalidParams, rule()))
     }
 }
 
 fn part(file: &[u8], offset: u32) -> Result<HexBytes, RpcError> {
-    let part = usize::try_from(offset).ok().and_then(|offset| file.get(offset..)?.chunks(GENESIS_PART_BYTES).next());
+    let part = usize::try_from(offset)
+        .ok()
+        .and_then(|offset| file.get(offset..)?.chunks(GENESIS_PART_BYTES).next());
     let rule = || format!("offset is {offset}, but the genesis file has {} bytes", file.len());
     Ok(HexBytes(part.ok_or_else(|| RpcError::new(ErrorKind::InvalidParams, rule()))?.to_vec()))
 }
 
 fn listed(committee: &Committee) -> schema::GenesisShard {
-    let replicas = committee.indices().zip(committee.members()).map(|(index, keys)| schema::GenesisReplica {
-        index: index.0,
-        ed25519: Hex32(*keys.ed25519.as_bytes()),
-        jub: HexBytes(keys.jub.as_bytes().to_vec()),
-        record: HexBytes(keys.to_bytes()),
-    });
+    let replicas =
+        committee.indices().zip(committee.members()).map(|(index, keys)| schema::GenesisReplica {
+            index: index.0,
+            ed25519: Hex32(*keys.ed25519.as_bytes()),
+            jub: HexBytes(keys.jub.as_bytes().to_vec()),
+            record: HexBytes(keys.to_bytes()),
+        });
     schema::GenesisShard {
         shard: committee.shard().into(),
         committee: committee.digest().into(),

@@ -9,10 +9,12 @@ use smt_replica::Status;
 use smt_replica::gauges::Pulse;
 use smt_types::clock::MAX_DRIFT_US;
 
-/// From this number of epochs behind its peers, a replica counts as catching up. One or two behind are normal.
+/// From this number of epochs behind its peers, a replica counts as catching up. One or two behind
+/// are normal.
 const BEHIND_MAX: u64 = 3;
 
-/// The core's thread updates its gauges twice per second, but committing a large cut to a slow disk may take seconds.
+/// The core's thread updates its gauges twice per second, but committing a large cut to a slow disk
+/// may take seconds.
 const SILENCE_MAX_US: u64 = 30_000_000;
 
 /// The facts for the judgement. Times are microseconds.
@@ -50,7 +52,8 @@ impl Signs {
     pub(crate) fn health(&self) -> Health {
         let status = &self.status;
         let mut found: Vec<(Readiness, String)> = Vec::new();
-        let mut note = |state, reason: Option<String>| found.extend(reason.map(|reason| (state, reason)));
+        let mut note =
+            |state, reason: Option<String>| found.extend(reason.map(|reason| (state, reason)));
         note(Readiness::Stopped, status.stopped.clone());
         note(Readiness::Forked, status.forked.clone());
         note(
@@ -63,19 +66,32 @@ impl Signs {
         );
         let (reachable, quorum) = (self.reachable, self.quorum);
         let few = reachable < quorum;
-        note(Readiness::NoQuorum, few.then(|| format!("{reachable} of the {quorum} needed replicas are reachable")));
+        note(
+            Readiness::NoQuorum,
+            few.then(|| format!("{reachable} of the {quorum} needed replicas are reachable")),
+        );
         let effect = if self.follows { "" } else { ", so the replica signs nothing" };
         let wrong = status.clock.difference().filter(|_| status.clock.is_wrong());
-        note(Readiness::Impaired, wrong.map(|text| format!("{text}{effect}: correct the clock that is wrong")));
-        let is_comparing = status.voting && !status.clock.is_confirmed && !status.clock.is_wrong() && !few;
-        note(Readiness::CatchingUp, is_comparing.then(|| "waiting for peers to confirm this clock".to_owned()));
+        note(
+            Readiness::Impaired,
+            wrong.map(|text| format!("{text}{effect}: correct the clock that is wrong")),
+        );
+        let is_comparing =
+            status.voting && !status.clock.is_confirmed && !status.clock.is_wrong() && !few;
+        note(
+            Readiness::CatchingUp,
+            is_comparing.then(|| "waiting for peers to confirm this clock".to_owned()),
+        );
         note(Readiness::CatchingUp, status.syncing.clone().filter(|_| !few));
         let starting = !self.follows && !status.voting && status.not_voting.is_none() && !few;
         let why = "waiting for peers to confirm which votes of this replica they know";
         note(Readiness::CatchingUp, starting.then(|| why.to_owned()));
         let behind = self.pulse.behind;
         let is_behind = behind > BEHIND_MAX;
-        note(Readiness::CatchingUp, is_behind.then(|| format!("at least {behind} epochs behind its peers")));
+        note(
+            Readiness::CatchingUp,
+            is_behind.then(|| format!("at least {behind} epochs behind its peers")),
+        );
         // A stopped thread reports that itself.
         let silence = if status.stopped.is_none() { self.silence_us() } else { 0 };
         let live = silence <= SILENCE_MAX_US;
@@ -87,23 +103,30 @@ impl Signs {
         let lacks_signers = is_stuck && !self.follows && !few && signing < quorum;
         note(
             Readiness::NoQuorum,
-            lacks_signers.then(|| format!("only {signing} of the {quorum} needed seats still sign")),
+            lacks_signers
+                .then(|| format!("only {signing} of the {quorum} needed seats still sign")),
         );
         let state = if is_stuck { Readiness::Impaired } else { Readiness::CatchingUp };
         note(state, self.behind.map(|why| format!("reads are refused: {why}")));
-        // Only reported, because this node still accepts payments. One shard must not be able to stop the others.
+        // Only reported, because this node still accepts payments. One shard must not be able to
+        // stop the others.
         note(Readiness::Ready, status.broken.clone());
         note(Readiness::Ready, status.false_sum.clone());
         note(Readiness::Ready, status.seat.clone());
         let seconds = (self.time_ahead_us > MAX_DRIFT_US).then_some(self.time_ahead_us / 1_000_000);
         let why = |seconds: u64| {
             format!(
-                "the shard's time is {seconds} s ahead, and advances at half speed until the clocks catch up; payments and calls go on"
+                "the shard's time is {seconds} s ahead, and advances at half speed until the \
+                 clocks catch up; payments and calls go on"
             )
         };
         note(Readiness::Ready, seconds.map(why));
-        let free = self.disk_free_bytes.filter(|free| *free < DISK_FREE_BYTES_MIN && status.paused.is_none());
-        let why = |free: u64| format!("only {} MiB of disk space left: soon the replica will pause", free >> 20);
+        let free = self
+            .disk_free_bytes
+            .filter(|free| *free < DISK_FREE_BYTES_MIN && status.paused.is_none());
+        let why = |free: u64| {
+            format!("only {} MiB of disk space left: soon the replica will pause", free >> 20)
+        };
         note(Readiness::Ready, free.map(why));
         let readiness = found.first().map_or(Readiness::Ready, |(state, _)| *state);
         Health { readiness, reasons: found.into_iter().map(|(_, reason)| reason).collect(), live }
@@ -120,7 +143,10 @@ mod tests {
     }
 
     fn seat(index: u8) -> smt_types::message::NodeId {
-        smt_types::message::NodeId { shard: smt_types::ShardAddress::ROOT, replica: smt_types::ReplicaIndex(index) }
+        smt_types::message::NodeId {
+            shard: smt_types::ShardAddress::ROOT,
+            replica: smt_types::ReplicaIndex(index),
+        }
     }
 
     #[test]
@@ -135,13 +161,20 @@ mod tests {
     fn good() -> Signs {
         let now_us = 100_000_000;
         Signs {
-            status: Status { voting: true, epoch: 90, clock: clock(true, 1_000), ..Status::default() },
+            status: Status {
+                voting: true,
+                epoch: 90,
+                clock: clock(true, 1_000),
+                ..Status::default()
+            },
             pulse: Pulse { beat_us: now_us, ..Pulse::default() },
             now_us,
             time_ahead_us: 0,
             behind: None,
             reachable: 3,
-            seats: (0..3).map(|index| Signing { seat: seat(index), silent_us: Some(0), signs: true }).collect(),
+            seats: (0..3)
+                .map(|index| Signing { seat: seat(index), silent_us: Some(0), signs: true })
+                .collect(),
             quorum: 2,
             follows: false,
             disk_free_bytes: Some(1 << 40),
@@ -150,10 +183,17 @@ mod tests {
 
     #[test]
     fn every_sign_has_its_state_and_its_words() {
-        assert_eq!(good().health(), Health { readiness: Readiness::Ready, reasons: Vec::new(), live: true });
+        assert_eq!(
+            good().health(),
+            Health { readiness: Readiness::Ready, reasons: Vec::new(), live: true }
+        );
         type Change = fn(&mut Signs);
         let cases: [(Change, Readiness, &str); 18] = [
-            (|s| s.status.stopped = Some("store x: write failed".into()), Readiness::Stopped, "store x: write failed"),
+            (
+                |s| s.status.stopped = Some("store x: write failed".into()),
+                Readiness::Stopped,
+                "store x: write failed",
+            ),
             (|s| s.status.forked = Some("two payments".into()), Readiness::Forked, "two payments"),
             (
                 |s| (s.status.voting, s.status.not_voting) = (false, Some("a lost store".into())),
@@ -166,16 +206,35 @@ mod tests {
             (|s| (s.follows, s.status.voting) = (true, false), Readiness::Ready, ""),
             (|s| s.pulse.behind = 4, Readiness::CatchingUp, "at least 4 epochs behind"),
             (|s| s.pulse.beat_us = 60_000_000, Readiness::Impaired, "has not answered for 40 s"),
-            (|s| s.behind = Some(Behind::NoCuts { seconds: 30 }), Readiness::Impaired, "no cut of its shard for 30 s"),
-            (|s| s.disk_free_bytes = Some(1500 << 20), Readiness::Ready, "1500 MiB of disk space left"),
             (
-                |s| (s.disk_free_bytes, s.status.paused) = (Some(1 << 20), Some("1 MiB of disk space left".into())),
+                |s| s.behind = Some(Behind::NoCuts { seconds: 30 }),
+                Readiness::Impaired,
+                "no cut of its shard for 30 s",
+            ),
+            (
+                |s| s.disk_free_bytes = Some(1500 << 20),
+                Readiness::Ready,
+                "1500 MiB of disk space left",
+            ),
+            (
+                |s| {
+                    (s.disk_free_bytes, s.status.paused) =
+                        (Some(1 << 20), Some("1 MiB of disk space left".into()))
+                },
                 Readiness::Impaired,
                 "1 MiB of disk space left",
             ),
-            (|s| s.status.clock = clock(false, 6_000_000), Readiness::Impaired, "6000 ms ahead of its peers"),
+            (
+                |s| s.status.clock = clock(false, 6_000_000),
+                Readiness::Impaired,
+                "6000 ms ahead of its peers",
+            ),
             (|s| s.status.clock = clock(false, 0), Readiness::CatchingUp, "to confirm this clock"),
-            (|s| s.status.clock = clock(false, -6_000_000), Readiness::Impaired, "6000 ms behind its peers"),
+            (
+                |s| s.status.clock = clock(false, -6_000_000),
+                Readiness::Impaired,
+                "6000 ms behind its peers",
+            ),
             (|s| s.behind = Some(Behind::Starting), Readiness::CatchingUp, "since its start"),
             (|s| s.time_ahead_us = 3_600_000_000, Readiness::Ready, "time is 3600 s ahead"),
             (|s| s.pulse.behind = 3, Readiness::Ready, ""),
@@ -187,7 +246,10 @@ mod tests {
             assert_eq!(health.readiness, state, "{reason}: {health:?}");
             assert_eq!(health.live, !reason.contains("not answered"), "{health:?}");
             assert_eq!(health.reasons.len(), usize::from(!reason.is_empty()), "{health:?}");
-            assert!(health.reasons.iter().all(|said| said.contains(reason)), "{reason}: {health:?}");
+            assert!(
+                health.reasons.iter().all(|said| said.contains(reason)),
+                "{reason}: {health:?}"
+            );
         }
     }
 

@@ -43,7 +43,12 @@ pub(crate) async fn measure(node: &Node, signs: Signs) -> Sample {
         swarm: node.handle.swarm().stats(),
         peers: measure_peers(node),
         cut: node.handle.folded().cut(),
-        snapshots: node.handle.folded().received().map(|(level, count)| (level.to_string(), count)).collect(),
+        snapshots: node
+            .handle
+            .folded()
+            .received()
+            .map(|(level, count)| (level.to_string(), count))
+            .collect(),
         hierarchy_age_s: hierarchy_age_s(node),
         uptime_s: node.view.clock.uptime_ms() as f64 / 1e3,
         process: Process::read(),
@@ -65,7 +70,8 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
         let (budget, budgets) = (replica.ledger().budget().at(now), replica.budgets());
         let rates = Cost { fuel: budgets.fuel_per_second, bytes: budgets.bytes_per_second };
         let [used, [fuel, bytes], rates @ [fuel_max, bytes_max]] =
-            [budget.total, budget.taken(&budgets), rates].map(|cost| [cost.fuel as f64, cost.bytes as f64]);
+            [budget.total, budget.taken(&budgets), rates]
+                .map(|cost| [cost.fuel as f64, cost.bytes as f64]);
         let (log, shard) = (replica.log_head(), replica.me().shard);
         let reports = replica.reported().iter();
         CoreSample {
@@ -80,8 +86,13 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
             uncut_bytes: replica.ledger().uncut_bytes(),
             pooled: replica.pooled(),
             committee_since: replica.committee().since().0,
-            approvals: reports.map(|(seat, (_, all))| (format!("{shard}/{seat}"), all.len())).collect(),
-            outboxes: replica.unacknowledged().map(|(peer, credits)| (peer.to_string(), credits)).collect(),
+            approvals: reports
+                .map(|(seat, (_, all))| (format!("{shard}/{seat}"), all.len()))
+                .collect(),
+            outboxes: replica
+                .unacknowledged()
+                .map(|(peer, credits)| (peer.to_string(), credits))
+                .collect(),
             ..CoreSample::default()
         }
     });
@@ -90,8 +101,12 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
 }
 
 fn measure_peers(node: &Node) -> Vec<PeerSample> {
-    let known =
-        node.handle.swarm().peers().into_iter().filter_map(|peer| Some((node.view.peer_book.node(&peer.peer)?, peer)));
+    let known = node
+        .handle
+        .swarm()
+        .peers()
+        .into_iter()
+        .filter_map(|peer| Some((node.view.peer_book.node(&peer.peer)?, peer)));
     let mut known: Vec<_> = known.collect();
     known.sort_by_key(|(id, _)| *id);
     let sample = |(id, peer): (smt_types::message::NodeId, smt_gossip::PeerStatus)| PeerSample {

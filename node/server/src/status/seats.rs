@@ -24,7 +24,8 @@ pub(crate) struct Committee {
 impl Committee {
     /// The seats, and the changes that are under way.
     pub(crate) async fn get_seats(&self, _: schema::Empty) -> Result<Seats, RpcError> {
-        // Before the reports are read: a client that sees that an approval is gone also sees the last report that has named it.
+        // Before the reports are read: a client that sees that an approval is gone also sees the
+        // last report that has named it.
         let approvals = self.service.approvals().into_iter().map(|(approval, waits)| OwnApproval {
             change: change(&approval.change),
             lapses: Decimal(approval.lapses.0),
@@ -45,27 +46,46 @@ impl Committee {
                 rules: replica.rules().0,
                 rules_known: Rules::NEWEST.0,
                 budgets: replica.budgets().into(),
-                seats: committee.indices().zip(committee.members()).map(|(at, keys)| seat(replica, at, keys)).collect(),
+                seats: committee
+                    .indices()
+                    .zip(committee.members())
+                    .map(|(at, keys)| seat(replica, at, keys))
+                    .collect(),
                 approvals,
                 candidates,
                 announced: replica.announced().map(change),
             }
         });
-        let (mut seats, evidence) = (asked.await?, self.get_evidence(schema::Empty {}).await?.records);
+        let (mut seats, evidence) =
+            (asked.await?, self.get_evidence(schema::Empty {}).await?.records);
         for (seat, signing) in seats.seats.iter_mut().zip(signing::of_seats(&self.node)) {
             seat.signs = Some(signing.signs);
             seat.silent_ms = signing.silent_us.map(|silent_us| Decimal(silent_us / 1_000));
         }
         for seat in &mut seats.seats {
             let node = NodeId { replica: ReplicaIndex(seat.replica), ..self.node.id() };
-            seat.operator = self.node.view.about.operators.get(&node).filter(|_| seat.former.is_empty()).cloned();
+            seat.operator = self
+                .node
+                .view
+                .about
+                .operators
+                .get(&node)
+                .filter(|_| seat.former.is_empty())
+                .cloned();
             let against = evidence.iter().filter(|record| record.replica == seat.replica);
-            seat.evidence = against.map(|record| record.kind.clone()).collect::<BTreeSet<_>>().into_iter().collect();
+            seat.evidence = against
+                .map(|record| record.kind.clone())
+                .collect::<BTreeSet<_>>()
+                .into_iter()
+                .collect();
         }
         Ok(seats)
     }
 
-    pub(crate) async fn get_evidence(&self, _: schema::Empty) -> Result<schema::Evidence, RpcError> {
+    pub(crate) async fn get_evidence(
+        &self,
+        _: schema::Empty,
+    ) -> Result<schema::Evidence, RpcError> {
         let rows = self
             .node
             .handle
@@ -73,8 +93,11 @@ impl Committee {
             .scan(Column::Evidence, &KeyRange::all(), Order::Descending, 1000)
             .map_err(store_error)?;
         let records = rows.iter().filter_map(|(key, value)| {
-            let (evidence, replica) =
-                <(Evidence, ReplicaIndex)>::from_bytes(value, smt_types::message::MAX_MESSAGE_BYTES).ok()?;
+            let (evidence, replica) = <(Evidence, ReplicaIndex)>::from_bytes(
+                value,
+                smt_types::message::MAX_MESSAGE_BYTES,
+            )
+            .ok()?;
             Some(schema::EvidenceRecord {
                 id: Digest(<[u8; 32]>::try_from(key.as_slice()).ok()?).into(),
                 kind: evidence.kind().to_owned(),
@@ -114,9 +137,11 @@ fn seat(replica: &Replica<ShardLedger>, index: ReplicaIndex, keys: &ReplicaKeys)
 fn change(change: &Reconfiguration) -> Change {
     let nothing = Change { replica: None, key: None, rules: None, budgets: None };
     match change {
-        Reconfiguration::Seat(change) => {
-            Change { replica: Some(change.seat.0), key: Some(Hex32(*change.new.ed25519.as_bytes())), ..nothing }
-        }
+        Reconfiguration::Seat(change) => Change {
+            replica: Some(change.seat.0),
+            key: Some(Hex32(*change.new.ed25519.as_bytes())),
+            ..nothing
+        },
         Reconfiguration::Rules(rules) => Change { rules: Some(rules.0), ..nothing },
         Reconfiguration::Budgets(budgets) => Change { budgets: Some((*budgets).into()), ..nothing },
     }

@@ -1,7 +1,8 @@
-//! Judges who has signed lately. `status`, `seat status`, the explorer, the metrics and the log all show this one figure.
+//! Judges who has signed lately. `status`, `seat status`, the explorer, the metrics and the log all
+//! show this one figure.
 //!
-//! It goes by the clock, because epochs stand still in a dead shard. A connection does not count either: a replica that has lost its
-//! store stays connected, and never signs again.
+//! It goes by the clock, because epochs stand still in a dead shard. A connection does not count
+//! either: a replica that has lost its store stays connected, and never signs again.
 
 use crate::freshness;
 use crate::node::Node;
@@ -12,20 +13,32 @@ use smt_types::message::NodeId;
 pub struct Signing {
     /// The seat.
     pub seat: NodeId,
-    /// The microseconds since its newest signature arrived. It is `None` if none has since this replica started.
+    /// The microseconds since its newest signature arrived. It is `None` if none has since this
+    /// replica started.
     pub silent_us: Option<u64>,
     /// Whether that signature is recent.
     pub signs: bool,
 }
 
-/// Judges all seats of the node's shard. The list is empty at a follower, which gets only the signatures of a quorum.
+/// Judges all seats of the node's shard. The list is empty at a follower, which gets only the
+/// signatures of a quorum.
 pub(crate) fn of_seats(node: &Node) -> Vec<Signing> {
     let (signed_us, now_us) = (node.handle.status().signed_us, node.view.clock.now());
     let judge = |seat: NodeId| {
-        let silent_us = signed_us.get(&seat.replica).map(|signed_us| now_us.saturating_sub(*signed_us));
-        Signing { seat, silent_us, signs: silent_us.is_some_and(|silent_us| silent_us <= silence_max_us(node)) }
+        let silent_us =
+            signed_us.get(&seat.replica).map(|signed_us| now_us.saturating_sub(*signed_us));
+        Signing {
+            seat,
+            silent_us,
+            signs: silent_us.is_some_and(|silent_us| silent_us <= silence_max_us(node)),
+        }
     };
-    node.view.network.seats(node.id().shard).filter(|_| !node.id().is_follower()).map(judge).collect()
+    node.view
+        .network
+        .seats(node.id().shard)
+        .filter(|_| !node.id().is_follower())
+        .map(judge)
+        .collect()
 }
 
 /// The longest time after which a signature still counts as recent.

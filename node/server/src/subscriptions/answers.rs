@@ -1,5 +1,5 @@
-//! Topic `answer`: one task runs a getter for all its watchers, and again when something changes that it has read. Another task
-//! for each connection and object sends the answers [`together`].
+//! Topic `answer`: one task runs a getter for all its watchers, and again when something changes
+//! that it has read. Another task for each connection and object sends the answers [`together`].
 
 mod together;
 
@@ -28,8 +28,9 @@ use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 use tokio::time::sleep;
 
-/// Runs of a watched getter begin at least a microsecond apart for so much fuel: some ten times as long as they take. Counting by the
-/// clock instead would hold answers up for seconds on a busy machine.
+/// Runs of a watched getter begin at least a microsecond apart for so much fuel: some ten times as
+/// long as they take. Counting by the clock instead would hold answers up for seconds on a busy
+/// machine.
 const FUEL_PER_US: u64 = 100;
 
 /// Least time between two runs on another node.
@@ -41,7 +42,8 @@ const TICK: Duration = Duration::from_secs(1);
 /// After these errors a getter runs again.
 const BUSY: [ErrorKind; 3] = [ErrorKind::Overloaded, ErrorKind::RateLimited, ErrorKind::Timeout];
 
-/// After so many watchers have been refused, the node itself is probably too busy, and the watch tries only one more in each tick.
+/// After so many watchers have been refused, the node itself is probably too busy, and the watch
+/// tries only one more in each tick.
 const REFUSED_MAX: usize = 8;
 
 /// Longer answers are compared in their object's turn on the threads for getters.
@@ -90,15 +92,29 @@ impl Answers {
     }
 
     /// Sends the answer of a getter, and again whenever it has changed.
-    pub(super) async fn follow_answer(self: Arc<Self>, query: Query, sink: EventSink) -> Result<(), RpcError> {
-        let Some(_arguments) = sink.hold(query.arguments.len().saturating_add(MEMBER_BYTES)) else { return Ok(()) };
-        let membership = self.groups.join(Query { caller: query.caller, ..query.anonymous() }, sink, |group| {
-            let (answers, context) = (self.clone(), Context { payer: context::payer(), ..Context::default() });
-            let serve = async move { group.ended.run_until_cancelled(answers.serve_group(&group)).await };
-            tokio::spawn(context.scope(serve));
-        });
+    pub(super) async fn follow_answer(
+        self: Arc<Self>,
+        query: Query,
+        sink: EventSink,
+    ) -> Result<(), RpcError> {
+        let Some(_arguments) = sink.hold(query.arguments.len().saturating_add(MEMBER_BYTES)) else {
+            return Ok(());
+        };
+        let membership =
+            self.groups.join(Query { caller: query.caller, ..query.anonymous() }, sink, |group| {
+                let (answers, context) =
+                    (self.clone(), Context { payer: context::payer(), ..Context::default() });
+                let serve = async move {
+                    group.ended.run_until_cancelled(answers.serve_group(&group)).await
+                };
+                tokio::spawn(context.scope(serve));
+            });
         let (dismissal, mut dismissed) = oneshot::channel();
-        let shared = self.join_watch(query.anonymous(), membership.1.clone(), query.caller.map(|_| dismissal));
+        let shared = self.join_watch(
+            query.anonymous(),
+            membership.1.clone(),
+            query.caller.map(|_| dismissal),
+        );
         let is_dismissed = tokio::select! {
             Ok(()) = &mut dismissed => true,
             // It also ends when all its watchers were dismissed.
@@ -124,7 +140,9 @@ impl Answers {
             let (answers, watch) = (self.clone(), watcher.watch.clone());
             let guard = watch.ended.clone().drop_guard();
             self.node.handle.spawn(Box::pin(async move {
-                if let Some(Err(error)) = watch.ended.run_until_cancelled(answers.serve_watch(&watch)).await {
+                if let Some(Err(error)) =
+                    watch.ended.run_until_cancelled(answers.serve_watch(&watch)).await
+                {
                     tracing::debug!(%error, "a watch has ended");
                 }
                 drop(guard);
@@ -134,12 +152,15 @@ impl Answers {
     }
 
     async fn serve_watch(self: &Arc<Self>, watch: &Watch) -> Result<(), RpcError> {
-        // A waiter lasts until the next run has ended, because groups learn from it that the last answer still holds.
+        // A waiter lasts until the next run has ended, because groups learn from it that the last
+        // answer still holds.
         let (mut last, mut waiter, mut after) = (None::<Arc<Version>>, None, 0);
-        // A watcher that has used up its own limits must not hold up the others, so the next one pays instead.
+        // A watcher that has used up its own limits must not hold up the others, so the next one
+        // pays instead.
         let mut refused = Vec::new();
         loop {
-            // Later watchers wait for the next run, because they may know a newer state than this one reads.
+            // Later watchers wait for the next run, because they may know a newer state than this
+            // one reads.
             let (joined, began) = (watch.issued(), Instant::now());
             let Some(payer) = watch.payer(&refused) else {
                 refused.clear();
@@ -150,18 +171,18 @@ impl Answers {
             self.runs.fetch_add(1, Ordering::Relaxed);
             // The run is boxed, so that the task is small while it is idle.
             let run = Box::pin(context.clone().scope(self.run_getter(&watch.query, after)));
-            let Found { ordinal, outcome, reads, has_read_caller, pause } = match context.payer.clone().meter(run).await
-            {
-                Err(error) if BUSY.contains(&error.kind) => {
-                    refused.push(context.payer);
-                    if refused.len() >= REFUSED_MAX {
-                        refused.remove(0);
-                        sleep(TICK).await;
+            let Found { ordinal, outcome, reads, has_read_caller, pause } =
+                match context.payer.clone().meter(run).await {
+                    Err(error) if BUSY.contains(&error.kind) => {
+                        refused.push(context.payer);
+                        if refused.len() >= REFUSED_MAX {
+                            refused.remove(0);
+                            sleep(TICK).await;
+                        }
+                        continue;
                     }
-                    continue;
-                }
-                run => run?,
-            };
+                    run => run?,
+                };
             if has_read_caller {
                 watch.dismiss_logged_in();
             }
@@ -173,8 +194,15 @@ impl Answers {
                 last => Arc::new(context.scope(next_version(&watch.query, last, outcome)).await),
             };
             watch.charge(version.bytes().saturating_add(reads.bytes()).saturating_add(WATCH_BYTES));
-            let waiter = waiter.insert(self.feeds.await_change(&watch.query.object, position_of(ordinal).0, &reads));
-            watch.offer(joined, &Arc::new(Run { ordinal, version: version.clone(), probe: waiter.probe() }));
+            let waiter = waiter.insert(self.feeds.await_change(
+                &watch.query.object,
+                position_of(ordinal).0,
+                &reads,
+            ));
+            watch.offer(
+                joined,
+                &Arc::new(Run { ordinal, version: version.clone(), probe: waiter.probe() }),
+            );
             (last, after) = (Some(version), ordinal);
             tokio::select! {
                 changed = waiter.changed() => changed.map(drop)?,
@@ -187,7 +215,8 @@ impl Answers {
         }
     }
 
-    /// `after`: the ordinal of the previous run. Another replica may answer this time, and be behind it.
+    /// `after`: the ordinal of the previous run. Another replica may answer this time, and be
+    /// behind it.
     async fn run_getter(&self, query: &Arc<Query>, after: u64) -> Result<Found, RpcError> {
         let shard = query.object.shard(self.node.level());
         if self.node.is_replica_of(shard) {
@@ -211,22 +240,36 @@ impl Answers {
         };
         let Evaluation { ordinal, outcome, reads, has_read_caller } =
             self.forwarder.ask_shard(shard, &Request::query(EVALUATE, &read)).await?;
-        let reads = ReadSet::new(reads.into_iter().map(|(first, last)| (first.0, last.0)).collect());
-        Ok(Found { ordinal, outcome: outcome.map(|answer| answer.0), reads, has_read_caller, pause: REMOTE_PAUSE })
+        let reads =
+            ReadSet::new(reads.into_iter().map(|(first, last)| (first.0, last.0)).collect());
+        Ok(Found {
+            ordinal,
+            outcome: outcome.map(|answer| answer.0),
+            reads,
+            has_read_caller,
+            pause: REMOTE_PAUSE,
+        })
     }
 }
 
 /// Errors count as the same whatever ordinal they name.
 fn is_same(old: &Result<Vec<u8>, RpcError>, new: &Result<Vec<u8>, RpcError>) -> bool {
-    let [old, new] = [old, new]
-        .map(|outcome| outcome.as_ref().map_err(|error| (error.kind, &error.message, error.details.get("refusal"))));
+    let [old, new] = [old, new].map(|outcome| {
+        outcome.as_ref().map_err(|error| (error.kind, &error.message, error.details.get("refusal")))
+    });
     old == new
 }
 
-async fn next_version(query: &Query, last: Option<Arc<Version>>, outcome: Result<Vec<u8>, RpcError>) -> Version {
+async fn next_version(
+    query: &Query,
+    last: Option<Arc<Version>>,
+    outcome: Result<Vec<u8>, RpcError>,
+) -> Version {
     let Some(last) = last else { return Version::new(outcome) };
     let patch = match (&last.outcome, &outcome) {
-        (Ok(old), Ok(new)) if old.len().max(new.len()) <= COMPARED_AT_ONCE_BYTES => Some(patch::between(old, new)),
+        (Ok(old), Ok(new)) if old.len().max(new.len()) <= COMPARED_AT_ONCE_BYTES => {
+            Some(patch::between(old, new))
+        }
         (Ok(old), Ok(new)) => {
             let (old, new) = (old.clone(), new.clone());
             getters::run(Turn::Getters(query.object), move || patch::between(&old, &new)).await.ok()

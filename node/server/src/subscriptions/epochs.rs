@@ -1,8 +1,10 @@
-//! Topic `epochs`: the headers of one shard in order and without omissions, from now on or from an earlier epoch.
+//! Topic `epochs`: the headers of one shard in order and without omissions, from now on or from an
+//! earlier epoch.
 //!
-//! Headers of the own shard are read from the store; events only trigger the read. So a client can resume by epoch, a
-//! slow reader is late but loses nothing, and a header that arrives early waits for its predecessor. If the store lacks
-//! headers, a gap is reported as soon as two newer headers are known. Those of another shard are requested one by one.
+//! Headers of the own shard are read from the store; events only trigger the read. So a client can
+//! resume by epoch, a slow reader is late but loses nothing, and a header that arrives early waits
+//! for its predecessor. If the store lacks headers, a gap is reported as soon as two newer headers
+//! are known. Those of another shard are requested one by one.
 
 use crate::node::Node;
 use crate::router::Router;
@@ -29,7 +31,8 @@ fn event_of(certified: &CertifiedHeader) -> EpochEvent {
     }
 }
 
-/// Sends headers of the own shard until the subscription or the replica ends. `from`: the first wanted epoch.
+/// Sends headers of the own shard until the subscription or the replica ends. `from`: the first
+/// wanted epoch.
 pub(super) async fn follow(node: &Node, from: Option<u64>, sink: EventSink) {
     // Subscribe before reading the store, so that nothing is missed in between.
     let mut news = node.handle.events.headers();
@@ -81,30 +84,43 @@ pub(super) async fn follow_elsewhere(
         };
         match found {
             Ok(snapshot) => {
-                for event in due(next.get_or_insert(snapshot.epoch.0), vec![event(snapshot)], true) {
+                for event in due(next.get_or_insert(snapshot.epoch.0), vec![event(snapshot)], true)
+                {
                     if !sink.send_in_turn(event).await {
                         return Ok(());
                     }
                 }
             }
-            Err(error) if matches!(error.kind, ErrorKind::Behind | ErrorKind::ShardUnavailable) => return Err(error),
+            Err(error) if matches!(error.kind, ErrorKind::Behind | ErrorKind::ShardUnavailable) => {
+                return Err(error);
+            }
             Err(_) => feed.changed(|activity| activity.headers).await?,
         }
     }
 }
 
-/// Sends pending headers of the own shard and waits for the reader. Returns `false` when it is gone. `news`: a header
-/// that may not be stored yet.
-async fn deliver(node: &Node, next: &mut u64, mut news: Option<EpochEvent>, sink: &EventSink) -> bool {
+/// Sends pending headers of the own shard and waits for the reader. Returns `false` when it is
+/// gone. `news`: a header that may not be stored yet.
+async fn deliver(
+    node: &Node,
+    next: &mut u64,
+    mut news: Option<EpochEvent>,
+    sink: &EventSink,
+) -> bool {
     let shard = node.handle.node().shard;
     loop {
         let before = *next;
         let expected = news.as_ref().is_some_and(|event| event.epoch.0 == before);
-        let stored = if expected { Vec::new() } else { stored::headers(&node.committed(), shard, Epoch(before), PAGE) };
+        let stored = if expected {
+            Vec::new()
+        } else {
+            stored::headers(&node.committed(), shard, Epoch(before), PAGE)
+        };
         let is_last = stored.len() < PAGE;
         let mut known: Vec<EpochEvent> = stored.iter().map(event_of).collect();
         if is_last
-            && let Some(event) = news.take_if(|event| known.last().is_none_or(|last| last.epoch.0 < event.epoch.0))
+            && let Some(event) =
+                news.take_if(|event| known.last().is_none_or(|last| last.epoch.0 < event.epoch.0))
         {
             known.push(event);
         }
@@ -120,8 +136,8 @@ async fn deliver(node: &Node, next: &mut u64, mut news: Option<EpochEvent>, sink
     }
 }
 
-/// The events to send for the headers `known` (ascending) if `next` is the next epoch to send. `is_lost`: what is missing
-/// will not come.
+/// The events to send for the headers `known` (ascending) if `next` is the next epoch to send.
+/// `is_lost`: what is missing will not come.
 fn due(next: &mut u64, known: Vec<EpochEvent>, is_lost: bool) -> Vec<Event> {
     let newest = known.last().map_or(0, |event| event.epoch.0);
     let mut events = Vec::new();
@@ -135,7 +151,11 @@ fn due(next: &mut u64, known: Vec<EpochEvent>, is_lost: bool) -> Vec<Event> {
                 break;
             }
             let last = Decimal(epoch.saturating_sub(1));
-            events.push(Event::Gap(GapEvent { shard: event.shard.clone(), first: Decimal(*next), last }));
+            events.push(Event::Gap(GapEvent {
+                shard: event.shard.clone(),
+                first: Decimal(*next),
+                last,
+            }));
         }
         *next = epoch.saturating_add(1);
         events.push(Event::Epoch(event));
@@ -150,7 +170,8 @@ mod tests {
 
     fn sent(next: &mut u64, known: &[u64]) -> Vec<(u64, u64)> {
         let example: EpochEvent = serde_json::from_value(EpochEvent::example()).unwrap();
-        let known = known.iter().map(|epoch| EpochEvent { epoch: Decimal(*epoch), ..example.clone() });
+        let known =
+            known.iter().map(|epoch| EpochEvent { epoch: Decimal(*epoch), ..example.clone() });
         let epochs_of = |event| match event {
             Event::Epoch(event) => (event.epoch.0, event.epoch.0),
             Event::Gap(gap) => (gap.first.0, gap.last.0),

@@ -34,7 +34,9 @@ impl DiskWatch {
     fn look_at_disk(&self, dir: &Path) {
         let free = free_bytes(dir);
         let before = self.disk_free_bytes.swap(free.unwrap_or(u64::MAX), Ordering::Relaxed);
-        if let Some(free) = free.filter(|free| *free < DISK_FREE_BYTES_MIN && before >= DISK_FREE_BYTES_MIN) {
+        if let Some(free) =
+            free.filter(|free| *free < DISK_FREE_BYTES_MIN && before >= DISK_FREE_BYTES_MIN)
+        {
             let free_mib = free >> 20;
             tracing::error!(dir = %dir.display(), free_mib, "the disk is nearly full; soon the replica will pause until there is space");
         }

@@ -1,6 +1,8 @@
-//! Deletes epochs beyond the configured [`Retention`] and data that no payment needs, in small slices beside the core's thread.
+//! Deletes epochs beyond the configured [`Retention`] and data that no payment needs, in small
+//! slices beside the core's thread.
 //!
-//! [`smt_consensus::prune`] decides what to delete in which order. After a crash at any point, the rest is found again.
+//! [`smt_consensus::prune`] decides what to delete in which order. After a crash at any point, the
+//! rest is found again.
 
 use smt_consensus::prune::{Horizon, Pruner, Retention, Written};
 use smt_consensus::stored;
@@ -22,7 +24,8 @@ const PACE: Duration = Duration::from_millis(5);
 /// The same once a round has taken longer than [`LOOK`]: deleting has to keep up with any load.
 const HURRIED: Duration = Duration::from_millis(1);
 
-/// Rounds after which the count of written bytes is stored. A restart loses the count since, and keeps that much more for a while.
+/// Rounds after which the count of written bytes is stored. A restart loses the count since, and
+/// keeps that much more for a while.
 const STORED_ROUNDS: u64 = 32;
 
 /// Runs until the replica ends and keeps the store open until then.
@@ -45,14 +48,21 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
             break;
         }
         let (decided, began) = (Epoch(status.epoch), Instant::now());
-        let restore = || block_in_place(|| Written::restore(&disk, decided, store.table_bytes().unwrap_or(0)));
+        let restore = || {
+            block_in_place(|| Written::restore(&disk, decided, store.table_bytes().unwrap_or(0)))
+        };
         let written = written.get_or_insert_with(restore);
         let before = std::mem::replace(&mut counted, store.counters().bytes_written);
         written.add(decided, counted.saturating_sub(before));
         let retained = retention.epochs(written, decided);
         let horizon = block_in_place(|| Horizon::new(&disk, node.shard, decided, retained));
-        let unsealed = block_in_place(|| archiver::first_needed(&handle.past)).filter(|first| *first < horizon.whole);
-        let horizon = sparing(horizon, node.shard, handle.pulse().needed_from.into_iter().chain(unsealed).min());
+        let unsealed = block_in_place(|| archiver::first_needed(&handle.past))
+            .filter(|first| *first < horizon.whole);
+        let horizon = sparing(
+            horizon,
+            node.shard,
+            handle.pulse().needed_from.into_iter().chain(unsealed).min(),
+        );
         if retained > 0 && round.is_multiple_of(STORED_ROUNDS) {
             disk.push([written.write()]);
         } else if round == 0 && Written::is_stored(&disk) {
@@ -73,10 +83,14 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
     Ok(())
 }
 
-/// The horizon, but not beyond a cut that is still needed: by the archive, or by nodes that have fetched its state and have to catch up from it.
+/// The horizon, but not beyond a cut that is still needed: by the archive, or by nodes that have
+/// fetched its state and have to catch up from it.
 fn sparing(mut horizon: Horizon, here: ShardAddress, needed_from: Option<Epoch>) -> Horizon {
     if let Some(needed_from) = needed_from {
-        for first in [&mut horizon.epoch, &mut horizon.whole].into_iter().chain(horizon.headers.get_mut(&here)) {
+        for first in [&mut horizon.epoch, &mut horizon.whole]
+            .into_iter()
+            .chain(horizon.headers.get_mut(&here))
+        {
             *first = needed_from.min(*first);
         }
         // And the credits that were on their way then.

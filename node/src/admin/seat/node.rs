@@ -1,4 +1,5 @@
-//! The operator's own running replica: gives it approvals and takes them back, and waits until it has acted on that.
+//! The operator's own running replica: gives it approvals and takes them back, and waits until it
+//! has acted on that.
 
 use super::shard::{Shard, is_named};
 use anyhow::{Context as _, bail, ensure};
@@ -33,22 +34,36 @@ impl OwnNode {
     pub(super) fn find(state: &Path) -> anyhow::Result<OwnNode> {
         let client = Client::new(Admin::read(state)?.rpc.clone());
         let shard = Shard::ask(&client)?;
-        ensure!(shard.own().is_some(), "the node of {} has no seat, and so no say", state.display());
+        ensure!(
+            shard.own().is_some(),
+            "the node of {} has no seat, and so no say",
+            state.display()
+        );
         Ok(OwnNode { client, folder: Approvals::of(state), shard })
     }
 
     /// Writes an approval. Returns what to tell the operator.
     pub(super) fn approve(&self, change: Reconfiguration) -> anyhow::Result<String> {
         let name = Name::from(&change);
-        let others = self.folder.read().iter().filter(|other| Name::from(&other.change) != name).count();
-        ensure!(others < MAX_APPROVALS, "you have approved {others} other changes, which is the limit: withdraw one");
+        let others =
+            self.folder.read().iter().filter(|other| Name::from(&other.change) != name).count();
+        ensure!(
+            others < MAX_APPROVALS,
+            "you have approved {others} other changes, which is the limit: withdraw one"
+        );
         let epochs = APPROVAL_MS.checked_div(self.shard.info.epoch_ms.into()).unwrap_or(0);
         let lapses = Epoch(self.shard.seats.epoch.0.saturating_add(epochs));
         let file = self.folder.file(name);
-        self.folder.write(&Approval { change, lapses }).with_context(|| format!("writing {}", file.display()))?;
-        self.wait(|shard| shard.approval(name).is_some() || shard.is_decided(name))
-            .with_context(|| format!("{} is written, but the node does not show it", file.display()))?;
-        Ok(format!("Approved until epoch {lapses}, about a day. `smt-node seat status` shows how far the change is."))
+        self.folder
+            .write(&Approval { change, lapses })
+            .with_context(|| format!("writing {}", file.display()))?;
+        self.wait(|shard| shard.approval(name).is_some() || shard.is_decided(name)).with_context(
+            || format!("{} is written, but the node does not show it", file.display()),
+        )?;
+        Ok(format!(
+            "Approved until epoch {lapses}, about a day. `smt-node seat status` shows how far the \
+             change is."
+        ))
     }
 
     /// The budgets that the operator has approved last.
@@ -60,7 +75,8 @@ impl OwnNode {
             .rfind(|name| matches!(name, Name::Budgets(_)))
     }
 
-    /// The memory and the disk that a replica needs with these budgets. Empty if there is no bound, or the genesis is too long for one reply.
+    /// The memory and the disk that a replica needs with these budgets. Empty if there is no bound,
+    /// or the genesis is too long for one reply.
     pub(super) fn bounds(&self, budgets: Budgets) -> String {
         let read = self.client.genesis().ok().and_then(|reply| Genesis::read(&reply.file?.0).ok());
         let Some((mut genesis, _)) = read else { return String::new() };
@@ -71,22 +87,30 @@ impl OwnNode {
     /// Deletes an approval, and waits until no report that names it can count any more.
     pub(super) fn withdraw(&self, name: Name) -> anyhow::Result<String> {
         let file = self.folder.file(name);
-        let was_there = self.folder.remove(name).with_context(|| format!("deleting {}", file.display()))?;
+        let was_there =
+            self.folder.remove(name).with_context(|| format!("deleting {}", file.display()))?;
         let is_out = |shard: &Shard| {
-            let is_reported = shard.own().is_some_and(|seat| seat.approves.iter().any(|change| is_named(change, name)));
+            let is_reported = shard
+                .own()
+                .is_some_and(|seat| seat.approves.iter().any(|change| is_named(change, name)));
             shard.approval(name).is_some() || is_reported
         };
         let shard = self.wait(|shard| shard.is_decided(name) || !is_out(shard)).context(
-            "the approval is deleted, but a report that names it may still count; see `smt-node seat status`",
+            "the approval is deleted, but a report that names it may still count; see `smt-node \
+             seat status`",
         )?;
-        ensure!(!shard.is_decided(name), "it is too late to withdraw: the shard has decided for {name}");
+        ensure!(
+            !shard.is_decided(name),
+            "it is too late to withdraw: the shard has decided for {name}"
+        );
         ensure!(was_there, "you have no approval of {name}");
         Ok(format!("Withdrawn: this replica no longer approves {name}."))
     }
 
     fn wait(&self, is_reached: impl Fn(&Shard) -> bool) -> anyhow::Result<Shard> {
-        let patience =
-            PATIENCE.saturating_add(Duration::from_millis(self.shard.info.epoch_ms.into()).saturating_mul(2));
+        let patience = PATIENCE.saturating_add(
+            Duration::from_millis(self.shard.info.epoch_ms.into()).saturating_mul(2),
+        );
         let begin = Instant::now();
         loop {
             // A node whose role changes does not answer for a moment.

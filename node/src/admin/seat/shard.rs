@@ -25,7 +25,11 @@ fn print(key: Hex32) -> Fingerprint {
 
 fn name_of(change: &Change) -> Option<Name> {
     let (rules, budgets) = (change.rules.map(Rules), change.budgets.map(Budgets::from));
-    change.key.map(|key| Name::Seat(print(key))).or(rules.map(Name::Rules)).or(budgets.map(Name::Budgets))
+    change
+        .key
+        .map(|key| Name::Seat(print(key)))
+        .or(rules.map(Name::Rules))
+        .or(budgets.map(Name::Budgets))
 }
 
 /// Says whether a seat still signs.
@@ -33,7 +37,9 @@ pub(in crate::admin) fn signing(seat: &Seat) -> String {
     match (seat.signs, seat.silent_ms) {
         (None, _) => "a follower does not see who signs".to_owned(),
         (Some(true), _) => "votes".to_owned(),
-        (Some(false), Some(silent_ms)) => format!("silent for {}", duration(Duration::from_millis(silent_ms.0))),
+        (Some(false), Some(silent_ms)) => {
+            format!("silent for {}", duration(Duration::from_millis(silent_ms.0)))
+        }
         (Some(false), None) => "no signature seen".to_owned(),
     }
 }
@@ -44,7 +50,10 @@ pub(super) fn is_named(change: &Change, name: Name) -> bool {
 
 impl Shard {
     pub(super) fn ask(client: &Client) -> anyhow::Result<Shard> {
-        Ok(Shard { info: client.call::<GetNodeInfo>(&Empty {})?, seats: client.call::<GetSeats>(&Empty {})? })
+        Ok(Shard {
+            info: client.call::<GetNodeInfo>(&Empty {})?,
+            seats: client.call::<GetSeats>(&Empty {})?,
+        })
     }
 
     pub(super) fn is_development(&self) -> bool {
@@ -68,7 +77,9 @@ impl Shard {
     /// Whether a seat has signed within the time of so many epochs.
     pub(super) fn has_signed_within(&self, replica: u8, epochs: u64) -> bool {
         let silent_ms = self.seat(replica).and_then(|seat| seat.silent_ms);
-        silent_ms.is_some_and(|silent_ms| silent_ms.0 <= epochs.saturating_mul(self.info.epoch_ms.into()))
+        silent_ms.is_some_and(|silent_ms| {
+            silent_ms.0 <= epochs.saturating_mul(self.info.epoch_ms.into())
+        })
     }
 
     /// Whether a change is announced or made.
@@ -76,7 +87,9 @@ impl Shard {
         let is_made = match name {
             Name::Seat(key) => self.seats.seats.iter().any(|seat| print(seat.key) == key),
             Name::Rules(rules) => rules.0 <= self.seats.rules,
-            Name::Budgets(new) => new == self.seats.budgets.into() || new.number < self.seats.budgets.number,
+            Name::Budgets(new) => {
+                new == self.seats.budgets.into() || new.number < self.seats.budgets.number
+            }
         };
         is_made || self.seats.announced.as_ref().is_some_and(|change| is_named(change, name))
     }
@@ -91,10 +104,14 @@ impl Shard {
         let (node, own) = (request.node, &self.info);
         let (key, fingerprint) = (Hex32(*request.keys.ed25519.as_bytes()), request.fingerprint());
         let (wanted, genesis) = (Hex32::from(request.genesis_hash), own.genesis_hash);
-        ensure!(wanted == genesis, "the request is for the network with genesis {wanted}, but your node has {genesis}");
+        ensure!(
+            wanted == genesis,
+            "the request is for the network with genesis {wanted}, but your node has {genesis}"
+        );
         ensure!(
             node.shard.to_string() == own.shard.0,
-            "the request is for seat {node}, but your node belongs to shard {}: only a shard's own operators approve",
+            "the request is for seat {node}, but your node belongs to shard {}: only a shard's \
+             own operators approve",
             own.shard
         );
         let seat = self.seat(node.replica.0).with_context(|| format!("there is no seat {node}"))?;
@@ -105,11 +122,13 @@ impl Shard {
         );
         ensure!(
             !self.seats.seats.iter().any(|other| other.key == key || other.former.contains(&key)),
-            "key {fingerprint} has served in this shard before, and a key never returns; make a new one with `smt-node seat request`"
+            "key {fingerprint} has served in this shard before, and a key never returns; make a \
+             new one with `smt-node seat request`"
         );
         ensure!(
             self.has_say(own.replica, Some(seat.replica)),
-            "seat {node} is your own. In a shard of three it has no say in its replacement: both others approve"
+            "seat {node} is your own. In a shard of three it has no say in its replacement: both \
+             others approve"
         );
         let old = PublicKey::from_bytes(seat.key.0).context("the node shows an invalid key")?;
         Ok(SeatChange { seat: node.replica, old, new: request.keys.clone() })
@@ -118,17 +137,27 @@ impl Shard {
     /// Refuses rules that the shard cannot change to.
     pub(super) fn check_rules(&self, new: Rules) -> anyhow::Result<()> {
         let Seats { rules, rules_known, .. } = self.seats;
-        ensure!(new.0 > rules, "shard {} has rules {rules}, and their number only rises", self.info.shard);
+        ensure!(
+            new.0 > rules,
+            "shard {} has rules {rules}, and their number only rises",
+            self.info.shard
+        );
         ensure!(
             new.0 <= rules_known,
-            "your node runs release {}, which knows rules up to {rules_known}: upgrade it before you approve rules {new}",
+            "your node runs release {}, which knows rules up to {rules_known}: upgrade it before \
+             you approve rules {new}",
             one_line(&self.info.version)
         );
         Ok(())
     }
 
-    /// The budgets that follow the present ones, with these rates. `None` if the shard has these rates already.
-    pub(super) fn next_budgets(&self, fuel: Option<u64>, bytes: Option<u64>) -> anyhow::Result<Option<Budgets>> {
+    /// The budgets that follow the present ones, with these rates. `None` if the shard has these
+    /// rates already.
+    pub(super) fn next_budgets(
+        &self,
+        fuel: Option<u64>,
+        bytes: Option<u64>,
+    ) -> anyhow::Result<Option<Budgets>> {
         ensure!(fuel.or(bytes).is_some(), "name --fuel-per-second, --bytes-per-second or both");
         let old = Budgets::from(self.seats.budgets);
         let (fuel_per_second, bytes_per_second) =
@@ -152,7 +181,8 @@ impl Shard {
                     "\nBoth other replicas must stay up meanwhile: payments wait for them."
                 };
                 format!(
-                    "Payments will pause for a moment. Key {old} will lose seat {seat} and never vote again.{others}"
+                    "Payments will pause for a moment. Key {old} will lose seat {seat} and never \
+                     vote again.{others}"
                 )
             }
             Reconfiguration::Rules(rules) => {
@@ -161,36 +191,55 @@ impl Shard {
                     _ => "be as the release notes say",
                 };
                 format!(
-                    "Rules {rules} will {what}. There is no way back.\nA replica or follower whose release does not know them will stop."
+                    "Rules {rules} will {what}. There is no way back.\nA replica or follower \
+                     whose release does not know them will stop."
                 )
             }
-            Reconfiguration::Budgets(_) => {
-                "Every replica and follower must keep up: 200 million fuel a second can take a whole core.\n\
-                 Each further MiB a second can take 540 MiB more memory, and 85 GiB more disk for each day of history."
-                    .to_owned()
-            }
+            Reconfiguration::Budgets(_) => "Every replica and follower must keep up: 200 million \
+                                            fuel a second can take a whole core.\nEach further \
+                                            MiB a second can take 540 MiB more memory, and 85 GiB \
+                                            more disk for each day of history."
+                .to_owned(),
         };
-        format!("{}{}{effect}", self.table(), self.progress(Name::from(change), change.seat().map(|seat| seat.0)))
+        format!(
+            "{}{}{effect}",
+            self.table(),
+            self.progress(Name::from(change), change.seat().map(|seat| seat.0))
+        )
     }
 
     /// The seats, the changes that somebody approves or waits for, and the outcome of the last one.
     pub(super) fn status(&self) -> String {
         let Seats { seats, approvals, candidates, announced, since, .. } = &self.seats;
-        let approved = seats.iter().flat_map(|seat| &seat.approves).chain(approvals.iter().map(|own| &own.change));
-        let approved = announced.iter().chain(approved).filter_map(|change| Some((name_of(change)?, change.replica)));
-        let waiting = candidates.iter().map(|candidate| (Name::Seat(print(candidate.key)), Some(candidate.replica)));
+        let approved = seats
+            .iter()
+            .flat_map(|seat| &seat.approves)
+            .chain(approvals.iter().map(|own| &own.change));
+        let approved = announced
+            .iter()
+            .chain(approved)
+            .filter_map(|change| Some((name_of(change)?, change.replica)));
+        let waiting = candidates
+            .iter()
+            .map(|candidate| (Name::Seat(print(candidate.key)), Some(candidate.replica)));
         let mut open: Vec<(Name, Option<u8>)> = Vec::new();
         for (name, replica) in approved.chain(waiting.filter(|(name, _)| !self.is_decided(*name))) {
             if !open.contains(&(name, replica)) {
                 open.push((name, replica));
             }
         }
-        let newest = seats.iter().find(|seat| since.0 > 0 && seat.since == *since && self.own().is_some());
+        let newest =
+            seats.iter().find(|seat| since.0 > 0 && seat.since == *since && self.own().is_some());
         let outcome = newest.map(|seat| {
             let (place, key) = (self.place(seat.replica), print(seat.key));
             match seat.silent_ms {
-                Some(_) => format!("done: seat {place} votes with key {key}. Destroy its old key and all copies.\n"),
-                None => format!("not done yet: seat {place} has key {key}, but has not signed with it.\n"),
+                Some(_) => format!(
+                    "done: seat {place} votes with key {key}. Destroy its old key and all \
+                     copies.\n"
+                ),
+                None => format!(
+                    "not done yet: seat {place} has key {key}, but has not signed with it.\n"
+                ),
             }
         });
         let open = open.into_iter().map(|(name, replica)| self.progress(name, replica));
@@ -205,20 +254,28 @@ impl Shard {
         let Seats { shard, epoch, since, rules, budgets, seats, .. } = &self.seats;
         let row = |seat: &Seat| {
             let own = (seat.replica == self.info.replica).then(|| "your node".to_owned());
-            let evidence = (!seat.evidence.is_empty()).then(|| format!("evidence: {}", seat.evidence.join(", ")));
-            let notes: Vec<String> = [Some(signing(seat)), own, evidence].into_iter().flatten().collect();
-            [format!("seat {}", self.place(seat.replica)), format!("key {}", print(seat.key)), notes.join("; ")]
+            let evidence = (!seat.evidence.is_empty())
+                .then(|| format!("evidence: {}", seat.evidence.join(", ")));
+            let notes: Vec<String> =
+                [Some(signing(seat)), own, evidence].into_iter().flatten().collect();
+            [
+                format!("seat {}", self.place(seat.replica)),
+                format!("key {}", print(seat.key)),
+                notes.join("; "),
+            ]
         };
         let rows = columns(&seats.iter().map(row).collect::<Vec<_>>());
         let budgets = Name::Budgets((*budgets).into());
         format!(
-            "shard {shard}: epoch {epoch}, rules {rules}, committee since epoch {since}\n{rows}objects have {budgets}\n"
+            "shard {shard}: epoch {epoch}, rules {rules}, committee since epoch \
+             {since}\n{rows}objects have {budgets}\n"
         )
     }
 
     /// How far a change is. `replaced`: the seat that gets new keys.
     fn progress(&self, name: Name, replaced: Option<u8>) -> String {
-        let title = replaced.map_or(name.to_string(), |replica| format!("{name} for seat {}", self.place(replica)));
+        let title = replaced
+            .map_or(name.to_string(), |replica| format!("{name} for seat {}", self.place(replica)));
         if self.is_decided(name) {
             return format!("{title}: decided\n");
         }
@@ -226,17 +283,25 @@ impl Shard {
         let (have, lack): (Vec<&Seat>, Vec<&Seat>) =
             voters.partition(|seat| seat.approves.iter().any(|change| is_named(change, name)));
         let lack: Vec<String> = lack.iter().map(|seat| self.place(seat.replica)).collect();
-        let missing = if lack.is_empty() { String::new() } else { format!("; missing: {}", lack.join(", ")) };
-        let head = format!("{title}: approved by {} of {}{missing}\n", have.len(), self.info.quorum);
+        let missing =
+            if lack.is_empty() { String::new() } else { format!("; missing: {}", lack.join(", ")) };
+        let head =
+            format!("{title}: approved by {} of {}{missing}\n", have.len(), self.info.quorum);
         let newcomer = replaced.map(|replica| {
-            let mut heard = self.seats.candidates.iter().filter(|candidate| candidate.replica == replica);
+            let mut heard =
+                self.seats.candidates.iter().filter(|candidate| candidate.replica == replica);
             match heard.find(|candidate| Name::Seat(print(candidate.key)) == name) {
                 Some(candidate) => format!("  its node follows at epoch {}\n", candidate.epoch),
-                None => "  its node is not heard; approvals count only while it follows\n".to_owned(),
+                None => {
+                    "  its node is not heard; approvals count only while it follows\n".to_owned()
+                }
             }
         });
         let own = self.approval(name).map(|OwnApproval { lapses, waits, .. }| match waits {
-            Some(why) => format!("  your approval holds until epoch {lapses}, but waits: {}\n", one_line(why)),
+            Some(why) => format!(
+                "  your approval holds until epoch {lapses}, but waits: {}\n",
+                one_line(why)
+            ),
             None => format!("  your approval holds until epoch {lapses}\n"),
         });
         [Some(head), newcomer, own].into_iter().flatten().collect()

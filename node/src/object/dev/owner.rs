@@ -1,14 +1,17 @@
 //! Signs for the workbench as the object's owner.
 //!
-//! The page never gets the key, which may be used on other networks too, and cannot have a bare hash signed. It sends a whole record, which
-//! must name this development network: a call of this one object, or a login.
+//! The page never gets the key, which may be used on other networks too, and cannot have a bare
+//! hash signed. It sends a whole record, which must name this development network: a call of this
+//! one object, or a login.
 
 use serde::Deserialize;
 use smt_api::wire::HexBytes;
 use smt_types::crypto::SecretKey;
 use smt_types::login::{Login, MAX_LOGIN_BYTES};
 use smt_types::operation::MAX_OPERATION_BYTES;
-use smt_types::{Address, Canonical as _, Digest, NetworkId, NetworkKind, Operation, PublicKey, Signature};
+use smt_types::{
+    Address, Canonical as _, Digest, NetworkId, NetworkKind, Operation, PublicKey, Signature,
+};
 
 /// The canonical bytes of a record without its signature.
 #[derive(Deserialize)]
@@ -27,8 +30,14 @@ pub(super) struct Owner {
 }
 
 impl Owner {
-    /// `None` unless the network is for development. Its number and hash must come from a genesis file that was checked.
-    pub(super) fn new(key: SecretKey, network: NetworkId, genesis_hash: Digest, object: Address) -> Option<Owner> {
+    /// `None` unless the network is for development. Its number and hash must come from a genesis
+    /// file that was checked.
+    pub(super) fn new(
+        key: SecretKey,
+        network: NetworkId,
+        genesis_hash: Digest,
+        object: Address,
+    ) -> Option<Owner> {
         (NetworkKind::of_number(network) == NetworkKind::Development).then_some(Owner {
             key,
             network,
@@ -47,14 +56,16 @@ impl Owner {
             Unsigned::Operation(bytes) => {
                 let operation = Operation::from_bytes(&bytes.0, MAX_OPERATION_BYTES)
                     .map_err(|_| "the record is not an operation")?;
-                if (operation.network, operation.object, operation.caller) != (self.network, self.object, self.public())
+                if (operation.network, operation.object, operation.caller)
+                    != (self.network, self.object, self.public())
                 {
                     return Err("`object dev` signs only the owner's calls of its own object");
                 }
                 Ok(operation.sign(&self.key).signature)
             }
             Unsigned::Login(bytes) => {
-                let login = Login::from_bytes(&bytes.0, MAX_LOGIN_BYTES).map_err(|_| "the record is not a login")?;
+                let login = Login::from_bytes(&bytes.0, MAX_LOGIN_BYTES)
+                    .map_err(|_| "the record is not a login")?;
                 if (login.challenge.genesis, login.key) != (self.genesis_hash.0, self.public()) {
                     return Err("`object dev` signs only the owner's logins to its own network");
                 }
@@ -72,7 +83,8 @@ mod tests {
 
     #[test]
     fn only_calls_of_the_object_and_logins_to_its_development_network_are_signed() {
-        let call = Operation { network: NetworkId(u32::MAX), ..example::signed_operation().operation };
+        let call =
+            Operation { network: NetworkId(u32::MAX), ..example::signed_operation().operation };
         let owner = |network| Owner::new(example::payer(), network, Digest([1; 32]), call.object);
         assert!(owner(example::NETWORK).is_none());
         let owner = owner(call.network).unwrap();
@@ -87,7 +99,11 @@ mod tests {
             assert!(sign(other).is_err());
         }
         let signs_login = |genesis| {
-            let login = Login::new(Challenge { genesis, node: [0; 32], expires_us: 0 }, owner.public(), "localhost");
+            let login = Login::new(
+                Challenge { genesis, node: [0; 32], expires_us: 0 },
+                owner.public(),
+                "localhost",
+            );
             owner.sign(&Unsigned::Login(HexBytes(login.unwrap().to_bytes()))).is_ok()
         };
         assert_eq!([[1; 32], [2; 32]].map(signs_login), [true, false]);

@@ -1,4 +1,5 @@
-//! Keeps an application's clients and page up to date: the clients that its `Cargo.toml` lists, and the script `watch` of its `package.json`.
+//! Keeps an application's clients and page up to date: the clients that its `Cargo.toml` lists, and
+//! the script `watch` of its `package.json`.
 
 use crate::object::cli::Client;
 use crate::object::client::write_for_folder;
@@ -17,7 +18,9 @@ use std::process::{Child, Command, Stdio};
 pub(super) fn write_clients(folder: &Path, description: &Description) -> Result<(), Failure> {
     let manifest: Option<Value> =
         read_to_string(folder.join("Cargo.toml")).ok().and_then(|text| toml::from_str(&text).ok());
-    let Some(clients) = manifest.as_ref().and_then(|manifest| manifest.pointer("/package/metadata/smt/clients")) else {
+    let Some(clients) =
+        manifest.as_ref().and_then(|manifest| manifest.pointer("/package/metadata/smt/clients"))
+    else {
         return Ok(());
     };
     let malformed = || {
@@ -26,33 +29,45 @@ pub(super) fn write_clients(folder: &Path, description: &Description) -> Result<
         )
     };
     for (language, out) in clients.as_object().ok_or_else(malformed)? {
-        let (language, out) = Language::from_str(language, false).ok().zip(out.as_str()).ok_or_else(malformed)?;
+        let (language, out) =
+            Language::from_str(language, false).ok().zip(out.as_str()).ok_or_else(malformed)?;
         let source = folder.to_string_lossy().into_owned();
-        write_for_folder(&Client { source, out: folder.join(out), language, library: None, yes: true }, description)?;
+        write_for_folder(
+            &Client { source, out: folder.join(out), language, library: None, yes: true },
+            description,
+        )?;
     }
     Ok(())
 }
 
-/// `npm run watch`, below a shell that stops it when its standard input is closed. The system closes that when we end, even by SIGKILL.
+/// `npm run watch`, below a shell that stops it when its standard input is closed. The system
+/// closes that when we end, even by SIGKILL.
 pub(super) struct Bundler(Child);
 
 impl Bundler {
-    /// Installs the page's packages if they are missing, and starts the script. `None` if there is none.
+    /// Installs the page's packages if they are missing, and starts the script. `None` if there is
+    /// none.
     pub(super) fn start(folder: &Path) -> Result<Option<Bundler>, Failure> {
         let Ok(text) = read_to_string(folder.join("package.json")) else { return Ok(None) };
-        let manifest: Value = serde_json::from_str(&text).map_err(|error| failed(format!("package.json: {error}")))?;
+        let manifest: Value = serde_json::from_str(&text)
+            .map_err(|error| failed(format!("package.json: {error}")))?;
         if manifest.pointer("/scripts/watch").is_none() {
             return Ok(None);
         }
         if Command::new("npm").arg("--version").output().is_err() {
-            return Err(failed("cannot run npm; install Node.js 20 or later from https://nodejs.org"));
+            return Err(failed(
+                "cannot run npm; install Node.js 20 or later from https://nodejs.org",
+            ));
         }
         if !folder.join("node_modules").exists() {
             install(folder)?;
         }
-        // Bundlers end when they have no standard input, so the script gets the shell's. `kill 0` reaches the shell's own group only.
+        // Bundlers end when they have no standard input, so the script gets the shell's. `kill 0`
+        // reaches the shell's own group only.
         let mut shell = Command::new("sh");
-        shell.args(["-c", "exec 3<&0; npm run --silent watch <&3 >&2 & read -r line; kill 0"]).process_group(0);
+        shell
+            .args(["-c", "exec 3<&0; npm run --silent watch <&3 >&2 & read -r line; kill 0"])
+            .process_group(0);
         Ok(Some(Bundler(shell.current_dir(folder).stdin(Stdio::piped()).spawn().map_err(failed)?)))
     }
 }
@@ -67,7 +82,12 @@ impl Drop for Bundler {
 fn install(folder: &Path) -> Result<(), Failure> {
     say("Installing the page's packages with `npm install`.");
     let mut npm = Command::new("npm");
-    match npm.current_dir(folder).args(["install", "--no-audit", "--no-fund"]).stdout(std::io::stderr()).status() {
+    match npm
+        .current_dir(folder)
+        .args(["install", "--no-audit", "--no-fund"])
+        .stdout(std::io::stderr())
+        .status()
+    {
         Ok(status) if status.success() => Ok(()),
         Ok(status) => Err(failed(format!("`npm install` has failed ({status})"))),
         Err(error) => Err(failed(format!("cannot run npm: {error}"))),

@@ -2,8 +2,9 @@
 //!
 //! - It checks `Host` and `Origin` as a node does, so a foreign site cannot read the files.
 //! - It serves no hidden file and follows no link out of `web`.
-//! - A browser is redirected to a name below `localhost` that belongs to the object. Pages keep keys in their origin's storage, and all programs
-//!   use the same port in turn, so at `localhost` each could read the keys of the others.
+//! - A browser is redirected to a name below `localhost` that belongs to the object. Pages keep
+//!   keys in their origin's storage, and all programs use the same port in turn, so at `localhost`
+//!   each could read the keys of the others.
 
 use super::owner::Owner;
 use axum::Router;
@@ -58,14 +59,23 @@ pub(super) enum Build {
 
 impl Site {
     /// `identity`: bytes that no other object of any network has; `None` for no origin of its own.
-    pub(super) fn new(folder: &Path, identity: Option<&[u8]>, workbench: String, owner: Option<Owner>) -> Arc<Site> {
-        let host = identity.map(|identity| format!("{:.20}.localhost", blake3::hash(identity).to_hex().as_str()));
-        let key = owner.iter().map(|owner| ("owner_key".to_owned(), hex::encode(owner.public().as_bytes()).into()));
+    pub(super) fn new(
+        folder: &Path,
+        identity: Option<&[u8]>,
+        workbench: String,
+        owner: Option<Owner>,
+    ) -> Arc<Site> {
+        let host = identity
+            .map(|identity| format!("{:.20}.localhost", blake3::hash(identity).to_hex().as_str()));
+        let key = owner
+            .iter()
+            .map(|owner| ("owner_key".to_owned(), hex::encode(owner.public().as_bytes()).into()));
         let object = Mutex::new(key.collect());
         Arc::new(Site { folder: folder.to_owned(), host, workbench, owner, object })
     }
 
-    /// Sets these fields of `/object.json`, which tells pages where the object is and what it offers.
+    /// Sets these fields of `/object.json`, which tells pages where the object is and what it
+    /// offers.
     pub(super) fn show(&self, fields: Value) {
         if let Value::Object(fields) = fields {
             self.object.lock().unwrap_or_else(PoisonError::into_inner).extend(fields);
@@ -91,52 +101,79 @@ impl Site {
             path.components()
                 .all(|part| matches!(part, Component::Normal(name) if !name.as_encoded_bytes().starts_with(b".")))
         };
-        let is_within = |path: &Path, folder: &Path| path.strip_prefix(folder).is_ok_and(is_visible);
+        let is_within =
+            |path: &Path, folder: &Path| path.strip_prefix(folder).is_ok_and(is_visible);
         let folder = self.folder.canonicalize().ok()?;
         // `web` can be a link too.
-        let web = folder.join("web").canonicalize().ok().filter(|web| *web != folder && is_within(web, &folder))?;
-        web.join(name).canonicalize().ok().filter(|found| is_visible(name) && is_within(found, &web))
+        let web = folder
+            .join("web")
+            .canonicalize()
+            .ok()
+            .filter(|web| *web != folder && is_within(web, &folder))?;
+        web.join(name)
+            .canonicalize()
+            .ok()
+            .filter(|found| is_visible(name) && is_within(found, &web))
     }
 }
 
-/// Serves the site at the first free port from `first` on, until the process ends. Returns the port.
+/// Serves the site at the first free port from `first` on, until the process ends. Returns the
+/// port.
 pub(super) fn serve(first: u16, site: Arc<Site>) -> Result<u16, Failure> {
-    let failed = |error: std::io::Error| Failure::text(Exit::Failed, "port", format!("no page can be served: {error}"));
+    let failed = |error: std::io::Error| {
+        Failure::text(Exit::Failed, "port", format!("no page can be served: {error}"))
+    };
     let last = first.saturating_add(PORTS.saturating_sub(1));
-    let listener = (first..=last).find_map(|port| std::net::TcpListener::bind(("127.0.0.1", port)).ok());
-    let listener = listener
-        .ok_or_else(|| Failure::text(Exit::Failed, "port", format!("all ports from {first} to {last} are in use")))?;
+    let listener =
+        (first..=last).find_map(|port| std::net::TcpListener::bind(("127.0.0.1", port)).ok());
+    let listener = listener.ok_or_else(|| {
+        Failure::text(Exit::Failed, "port", format!("all ports from {first} to {last} are in use"))
+    })?;
     listener.set_nonblocking(true).map_err(failed)?;
     let port = listener.local_addr().map_err(failed)?.port();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
-    let routes = Router::new().route("/", get(index)).route("/object.json", get(object)).route("/{*name}", get(file));
-    let routes =
-        routes.route("/object/sign", post(sign)).layer(from_fn_with_state(site.clone(), guard)).with_state(site);
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
+    let routes = Router::new()
+        .route("/", get(index))
+        .route("/object.json", get(object))
+        .route("/{*name}", get(file));
+    let routes = routes
+        .route("/object/sign", post(sign))
+        .layer(from_fn_with_state(site.clone(), guard))
+        .with_state(site);
     std::thread::spawn(move || {
-        runtime.block_on(async move { axum::serve(tokio::net::TcpListener::from_std(listener)?, routes).await })
+        runtime.block_on(async move {
+            axum::serve(tokio::net::TcpListener::from_std(listener)?, routes).await
+        })
     });
     Ok(port)
 }
 
 /// Every request passes through here.
 async fn guard(State(site): State<Arc<Site>>, request: Request, next: Next) -> Response {
-    let config = RpcConfig { allowed_hosts: site.host.iter().cloned().collect(), ..RpcConfig::default() };
+    let config =
+        RpcConfig { allowed_hosts: site.host.iter().cloned().collect(), ..RpcConfig::default() };
     let mut response = if let Some(url) = own_url(&site, &request) {
         Redirect::temporary(&url).into_response()
     } else if origin::check(request.headers(), request.uri().path(), &config).is_ok() {
         next.run(request).await
     } else {
-        (StatusCode::FORBIDDEN, "open the URL that `smt-node object dev` has printed").into_response()
+        (StatusCode::FORBIDDEN, "open the URL that `smt-node object dev` has printed")
+            .into_response()
     };
     let headers = response.headers_mut();
     headers.entry(header::CONTENT_SECURITY_POLICY).or_insert(HeaderValue::from_static(OWN_POLICY));
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    headers.insert(HeaderName::from_static("cross-origin-resource-policy"), HeaderValue::from_static("same-origin"));
+    headers.insert(
+        HeaderName::from_static("cross-origin-resource-policy"),
+        HeaderValue::from_static("same-origin"),
+    );
     response
 }
 
-/// Where a browser has to go if it opens a page at another local name than the object's. Other clients have no storage, and get the files anywhere.
+/// Where a browser has to go if it opens a page at another local name than the object's. Other
+/// clients have no storage, and get the files anywhere.
 fn own_url(site: &Site, request: &Request) -> Option<String> {
     let (own, host) = (site.host.as_ref()?, request.headers().get(header::HOST)?.to_str().ok()?);
     let name = without_port(host);
@@ -154,11 +191,16 @@ async fn object(State(site): State<Arc<Site>>) -> Response {
 async fn sign(State(site): State<Arc<Site>>, body: Bytes) -> Response {
     let unsigned = match serde_json::from_slice(&body) {
         Ok(unsigned) => unsigned,
-        Err(error) => return as_json(StatusCode::BAD_REQUEST, &json!({ "message": error.to_string() })),
+        Err(error) => {
+            return as_json(StatusCode::BAD_REQUEST, &json!({ "message": error.to_string() }));
+        }
     };
-    let owner = site.owner.as_ref().ok_or("`object dev` signs for pages only on a development network");
+    let owner =
+        site.owner.as_ref().ok_or("`object dev` signs for pages only on a development network");
     match owner.and_then(|owner| owner.sign(&unsigned)) {
-        Ok(signature) => as_json(StatusCode::OK, &json!({ "signature": hex::encode(signature.to_bytes()) })),
+        Ok(signature) => {
+            as_json(StatusCode::OK, &json!({ "signature": hex::encode(signature.to_bytes()) }))
+        }
         Err(message) => as_json(StatusCode::FORBIDDEN, &json!({ "message": message })),
     }
 }
@@ -172,14 +214,20 @@ async fn index(State(site): State<Arc<Site>>, request: Request) -> Response {
     file(State(site), UrlPath(name.to_owned()), request).await
 }
 
-async fn file(State(site): State<Arc<Site>>, UrlPath(name): UrlPath<String>, request: Request) -> Response {
+async fn file(
+    State(site): State<Arc<Site>>,
+    UrlPath(name): UrlPath<String>,
+    request: Request,
+) -> Response {
     if let Some(response) = built_in(&site, &name, request.headers()) {
         return response;
     }
     let name = if name.ends_with('/') { name + "index.html" } else { name };
     match site.find(name.as_ref()) {
         // The relative links of a folder's page need the slash.
-        Some(path) if path.is_dir() => Redirect::temporary(&format!("{}/", request.uri().path())).into_response(),
+        Some(path) if path.is_dir() => {
+            Redirect::temporary(&format!("{}/", request.uri().path())).into_response()
+        }
         Some(path) if path.is_file() => match ServeFile::new(path).try_call(request).await {
             Ok(response) => as_utf8(response.map(Body::new)),
             Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
@@ -191,8 +239,9 @@ async fn file(State(site): State<Arc<Site>>, UrlPath(name): UrlPath<String>, req
 /// Browsers read a text as Latin-1 unless it names its encoding.
 fn as_utf8(mut response: Response) -> Response {
     let kind = response.headers().get(header::CONTENT_TYPE).and_then(|kind| kind.to_str().ok());
-    if let Some(Ok(kind)) =
-        kind.filter(|kind| kind.starts_with("text/")).map(|kind| format!("{kind}; charset=utf-8").try_into())
+    if let Some(Ok(kind)) = kind
+        .filter(|kind| kind.starts_with("text/"))
+        .map(|kind| format!("{kind}; charset=utf-8").try_into())
     {
         response.headers_mut().insert(header::CONTENT_TYPE, kind);
     }
@@ -202,7 +251,9 @@ fn as_utf8(mut response: Response) -> Response {
 /// The workbench, and what it stands on.
 fn built_in(site: &Site, name: &str, request: &HeaderMap) -> Option<Response> {
     match name {
-        WORKBENCH => Some(pages::file("/", &HeaderMap::new())?.map(|_| Body::from(site.workbench.clone()))),
+        WORKBENCH => {
+            Some(pages::file("/", &HeaderMap::new())?.map(|_| Body::from(site.workbench.clone())))
+        }
         pages::INDEX => None,
         _ => pages::file(&format!("/{name}"), request),
     }
@@ -227,13 +278,23 @@ mod tests {
     fn all_visible_files_within_web_are_served_and_no_others() {
         let folder = tempfile::tempdir().unwrap();
         let at = |name: &str| folder.path().join(name);
-        for name in ["secret", "web/.env", "web/.git/config", "web/a b.png", "web/m.mjs", "web/more/index.html"] {
+        for name in [
+            "secret",
+            "web/.env",
+            "web/.git/config",
+            "web/a b.png",
+            "web/m.mjs",
+            "web/more/index.html",
+        ] {
             std::fs::create_dir_all(at(name).parent().unwrap()).unwrap();
             std::fs::write(at(name), b"\x89\xff").unwrap();
         }
-        for (to, link) in
-            [("..", "web/up"), ("../secret", "web/index.html"), (".env", "web/env"), ("m.mjs", "web/n.mjs")]
-        {
+        for (to, link) in [
+            ("..", "web/up"),
+            ("../secret", "web/index.html"),
+            (".env", "web/env"),
+            ("m.mjs", "web/n.mjs"),
+        ] {
             symlink(to, at(link)).unwrap();
         }
         let port = serve(0, Site::new(folder.path(), Some(b"a"), String::new(), None)).unwrap();
@@ -246,7 +307,11 @@ mod tests {
             ("/more", "location: /more/"),
             ("/", "default-src 'none'"),
         ] {
-            assert!(get(path).contains(wanted) && get(path).contains("content-security-policy"), "{}", get(path));
+            assert!(
+                get(path).contains(wanted) && get(path).contains("content-security-policy"),
+                "{}",
+                get(path)
+            );
         }
         let absolute = format!("/{}", at("secret").display());
         for path in [
@@ -271,23 +336,32 @@ mod tests {
     #[test]
     fn a_site_with_a_shared_origin_does_not_redirect() {
         let port = serve(0, Site::new(Path::new("none"), None, String::new(), None)).unwrap();
-        assert!(load(port, "/", "Host: localhost:1\r\nSec-Fetch-Mode: navigate").starts_with("HTTP/1.1 200"));
+        assert!(
+            load(port, "/", "Host: localhost:1\r\nSec-Fetch-Mode: navigate")
+                .starts_with("HTTP/1.1 200")
+        );
     }
 
     #[test]
     fn each_object_has_an_origin_that_no_other_page_can_use() {
-        let [site, other] =
-            [b"a", b"b"].map(|identity| Site::new(Path::new("none"), Some(identity), String::new(), None));
+        let [site, other] = [b"a", b"b"]
+            .map(|identity| Site::new(Path::new("none"), Some(identity), String::new(), None));
         let [own, other] = [&site, &other].map(|site| site.host.clone().unwrap());
         let port = serve(0, site).unwrap();
-        let open = |host: &str| load(port, "/?a", &format!("Host: {host}:1\r\nSec-Fetch-Mode: navigate"));
+        let open =
+            |host: &str| load(port, "/?a", &format!("Host: {host}:1\r\nSec-Fetch-Mode: navigate"));
         for host in ["localhost", "127.0.0.1", &other] {
             assert!(open(host).contains(&format!("location: http://{own}:1/?a")), "{host}");
         }
-        assert!(open(&own).starts_with("HTTP/1.1 200") && open("evil.example").starts_with("HTTP/1.1 403"));
-        for headers in
-            ["Host: evil.example", &format!("Host: {other}"), "Host: localhost\r\nOrigin: http://localhost:1"]
-        {
+        assert!(
+            open(&own).starts_with("HTTP/1.1 200")
+                && open("evil.example").starts_with("HTTP/1.1 403")
+        );
+        for headers in [
+            "Host: evil.example",
+            &format!("Host: {other}"),
+            "Host: localhost\r\nOrigin: http://localhost:1",
+        ] {
             for path in ["/object.json", "/object/sign"] {
                 assert!(load(port, path, headers).starts_with("HTTP/1.1 403"), "{headers}");
             }

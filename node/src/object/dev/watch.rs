@@ -13,7 +13,8 @@ use std::time::SystemTime;
 /// For each file, when it was changed and its inode.
 type Stamps = BTreeMap<PathBuf, ((i64, i64), u64)>;
 
-/// The sources of a program: its own, those of its path dependencies, included files, manifests and cargo's settings.
+/// The sources of a program: its own, those of its path dependencies, included files, manifests and
+/// cargo's settings.
 pub(super) struct Sources {
     folder: PathBuf,
     trace: Trace,
@@ -29,10 +30,15 @@ impl Sources {
     pub(super) fn build(&mut self) -> Result<(Vec<u8>, Description), Failure> {
         let (before, started) = (self.stamps(), SystemTime::now());
         let built = described_with_trace(&self.folder, &mut self.trace);
-        let was_saved = |file: &Path| file.metadata().and_then(|data| data.modified()).is_ok_and(|time| time > started);
+        let was_saved = |file: &Path| {
+            file.metadata().and_then(|data| data.modified()).is_ok_and(|time| time > started)
+        };
         let mut after = self.stamps();
-        // Cargo writes the lock file itself. Of other files, the build tells us something new only if we did not know them.
-        after.retain(|file, _| file.ends_with("Cargo.lock") || !(before.contains_key(file) || was_saved(file)));
+        // Cargo writes the lock file itself. Of other files, the build tells us something new only
+        // if we did not know them.
+        after.retain(|file, _| {
+            file.ends_with("Cargo.lock") || !(before.contains_key(file) || was_saved(file))
+        });
         self.built = before.into_iter().chain(after).collect();
         built
     }
@@ -48,7 +54,9 @@ impl Sources {
     }
 
     fn stamps(&self) -> Stamps {
-        let stamp = |file: PathBuf| file.metadata().ok().map(|data| (file, (changed_at(&data), data.ino())));
+        let stamp = |file: PathBuf| {
+            file.metadata().ok().map(|data| (file, (changed_at(&data), data.ino())))
+        };
         self.trace.inputs.iter().flat_map(|input| walk(input)).filter_map(stamp).collect()
     }
 }

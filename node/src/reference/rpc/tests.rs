@@ -5,12 +5,15 @@ use super::*;
 use smt_api::example::{MEMO, NETWORK};
 use smt_types::clock::SierpinskiClock;
 use smt_types::crypto::Field;
-use smt_types::evidence::{Acceptance, BadPayment, Evidence, Omission, SignedBatchHeader, SignedHeader};
+use smt_types::evidence::{
+    Acceptance, BadPayment, Evidence, Omission, SignedBatchHeader, SignedHeader,
+};
 use smt_types::log::{EntryHeader, LogVote, SignedEntryHeader};
 use smt_types::report::{BatchBits, SourceCount};
 use smt_types::vote::{Applied, Vote};
 use smt_types::{
-    Bitmap, Bounded, Digest, Epoch, Lamport, Receipt, ReplicaIndex, Signature, SnapshotHeader, View, hash,
+    Bitmap, Bounded, Digest, Epoch, Lamport, Receipt, ReplicaIndex, Signature, SnapshotHeader,
+    View, hash,
 };
 
 fn page(name: &str) -> String {
@@ -31,8 +34,13 @@ fn every_method_and_error_kind_is_listed() {
 #[test]
 fn the_printed_examples_have_the_types_of_their_methods() {
     for row in METHODS {
-        let [params, reply] = [(row.params.example)(), (row.reply.example)()].map(|example| realistic("", example));
-        assert!(smt_api::methods::decodes(row.name, &params, &reply), "{}: {params} {reply}", row.name);
+        let [params, reply] =
+            [(row.params.example)(), (row.reply.example)()].map(|example| realistic("", example));
+        assert!(
+            smt_api::methods::decodes(row.name, &params, &reply),
+            "{}: {params} {reply}",
+            row.name
+        );
     }
 }
 
@@ -40,11 +48,17 @@ fn the_printed_examples_have_the_types_of_their_methods() {
 fn table(mark: &str) -> Vec<Vec<String>> {
     let text = page("formats.md");
     let (_, rest) = text.split_once(mark).unwrap();
-    let rows = rest.lines().skip_while(|line| !line.starts_with('|')).take_while(|line| line.starts_with('|'));
-    rows.skip(2).map(|row| row.trim_matches('|').split('|').map(|cell| cell.trim().to_owned()).collect()).collect()
+    let rows = rest
+        .lines()
+        .skip_while(|line| !line.starts_with('|'))
+        .take_while(|line| line.starts_with('|'));
+    rows.skip(2)
+        .map(|row| row.trim_matches('|').split('|').map(|cell| cell.trim().to_owned()).collect())
+        .collect()
 }
 
-/// Cuts `bytes` along the fields of a table; those without a fixed length have the lengths given, in order. Nothing may be left.
+/// Cuts `bytes` along the fields of a table; those without a fixed length have the lengths given,
+/// in order. Nothing may be left.
 fn cut(mark: &str, mut bytes: &[u8], lengths: &[usize]) -> BTreeMap<String, Vec<u8>> {
     let mut lengths = lengths.iter().copied();
     let parts = table(mark).into_iter().map(|row| {
@@ -78,10 +92,18 @@ fn hand_over_table_is_the_encoding() {
     let header = SnapshotHeader::genesis(&committee, Digest([1; 32]), smt_types::Amount(5));
     let signature = [&[2][..], &[3; 64], &[4; 64]].concat();
     let signatures =
-        Bounded::truncated(vec![smt_types::header::HeaderSignature::from_bytes(&signature, 129).unwrap(); 2]);
+        Bounded::truncated(vec![
+            smt_types::header::HeaderSignature::from_bytes(&signature, 129)
+                .unwrap();
+            2
+        ]);
     let members = Bounded::truncated(committee.members().to_vec());
     let hand_over = smt_types::HandOver { header: header.clone(), signatures, members };
-    let parts = cut("## Hand-over\n", &hand_over.to_bytes(), &[header.to_bytes().len(), 4 + 129 * 2, 4 + 192 * 3]);
+    let parts = cut(
+        "## Hand-over\n",
+        &hand_over.to_bytes(),
+        &[header.to_bytes().len(), 4 + 129 * 2, 4 + 192 * 3],
+    );
     assert_eq!(parts["header"], header.to_bytes());
     assert_eq!(parts["signatures"], [&2u32.to_le_bytes()[..], &signature, &signature].concat());
     assert_eq!(parts["members"], hand_over.members.to_bytes());
@@ -172,15 +194,20 @@ fn vote_fields(vote: &Vote) -> Vec<u8> {
 #[test]
 fn evidence_tables_are_the_encoding() {
     let receipt = example::receipt();
-    let (header, payment, path) = (receipt.header.clone(), receipt.payment.clone(), receipt.path.clone());
+    let (header, payment, path) =
+        (receipt.header.clone(), receipt.payment.clone(), receipt.path.clone());
     let vote = vote(&receipt);
     let fields = vote_fields(&vote);
     assert_eq!(vote.to_bytes(), [&fields[..], &[9; 64]].concat());
     assert_eq!(vote.digest(), hash::hash(Domain::Vote, &fields));
     let carried = [header.to_bytes(), payment.to_bytes(), path.to_bytes()].concat();
     let signed = SignedBatchHeader { header: header.clone(), signature: Signature([8; 64]) };
-    let acceptance =
-        Acceptance { vote: vote.clone(), header: header.clone(), payment: payment.clone(), path: path.clone() };
+    let acceptance = Acceptance {
+        vote: vote.clone(),
+        header: header.clone(),
+        payment: payment.clone(),
+        path: path.clone(),
+    };
     let applied = Applied {
         committee: header.committee,
         header: header.digest(),
@@ -189,8 +216,14 @@ fn evidence_tables_are_the_encoding() {
         open_epoch: Epoch(4),
         signature: Signature([7; 64]),
     };
-    let applied_fields =
-        [&header.committee.0[..], &header.digest().0, &[2], &vote.bits.to_bytes(), &4u64.to_le_bytes()].concat();
+    let applied_fields = [
+        &header.committee.0[..],
+        &header.digest().0,
+        &[2],
+        &vote.bits.to_bytes(),
+        &4u64.to_le_bytes(),
+    ]
+    .concat();
     assert_eq!(applied.to_bytes(), [&applied_fields[..], &[7; 64]].concat());
     assert_eq!(applied.digest(), hash::hash(Domain::Applied, &applied_fields));
     let report = smt_types::report::Report {
@@ -263,10 +296,13 @@ fn evidence_tables_are_the_encoding() {
         replica: ReplicaIndex(2),
         signature: Signature([5; 64]),
     };
-    let cut_fields = [&header.committee.0[..], &5u64.to_le_bytes(), &1u32.to_le_bytes(), &[1], &[3; 32], &[2]].concat();
+    let cut_fields =
+        [&header.committee.0[..], &5u64.to_le_bytes(), &1u32.to_le_bytes(), &[1], &[3; 32], &[2]]
+            .concat();
     assert_eq!(cut_vote.to_bytes(), [&cut_fields[..], &[5; 64]].concat());
     assert_eq!(cut_vote.digest(), hash::hash(Domain::CutVote, &cut_fields));
-    let snapshot = SnapshotHeader::genesis(&example::committee(), Digest([2; 32]), smt_types::Amount(7));
+    let snapshot =
+        SnapshotHeader::genesis(&example::committee(), Digest([2; 32]), smt_types::Amount(7));
     let signed_snapshot = SignedHeader {
         header: snapshot.clone(),
         signature: smt_types::header::HeaderSignature {
@@ -292,8 +328,10 @@ fn evidence_tables_are_the_encoding() {
         },
         signature: Signature([5; 64]),
     };
-    let (place, stamps) =
-        ([header.network.to_bytes(), header.shard.to_bytes()], [header.lamport.to_bytes(), header.dense.to_bytes()]);
+    let (place, stamps) = (
+        [header.network.to_bytes(), header.shard.to_bytes()],
+        [header.lamport.to_bytes(), header.dense.to_bytes()],
+    );
     let entry_fields = [
         &place.concat()[..],
         &header.committee.0,
@@ -317,7 +355,8 @@ fn evidence_tables_are_the_encoding() {
         signature: Signature([5; 64]),
     };
     let log_vote_fields =
-        [&header.committee.0[..], &5u64.to_le_bytes(), &9u64.to_le_bytes(), &[3; 32], &[1], &[2]].concat();
+        [&header.committee.0[..], &5u64.to_le_bytes(), &9u64.to_le_bytes(), &[3; 32], &[1], &[2]]
+            .concat();
     assert_eq!(log_vote.digest(), hash::hash(Domain::LogVote, &log_vote_fields));
     let twice = |bytes: Vec<u8>| [bytes.clone(), bytes].concat();
     let records: Vec<(Evidence, Vec<u8>)> = vec![
@@ -334,7 +373,10 @@ fn evidence_tables_are_the_encoding() {
             Evidence::Headers(Box::new([signed_snapshot.clone(), signed_snapshot])),
             twice([snapshot.to_bytes(), vec![2], vec![1; 64], vec![2; 64]].concat()),
         ),
-        (Evidence::CutVotes(Box::new([cut_vote.clone(), cut_vote.clone()])), twice(cut_vote.to_bytes())),
+        (
+            Evidence::CutVotes(Box::new([cut_vote.clone(), cut_vote.clone()])),
+            twice(cut_vote.to_bytes()),
+        ),
         (
             Evidence::Omission(Box::new(Omission {
                 applied: applied.clone(),
@@ -346,11 +388,21 @@ fn evidence_tables_are_the_encoding() {
             [applied.to_bytes(), carried.clone(), report.to_bytes()].concat(),
         ),
         (
-            Evidence::BadPayment(Box::new(BadPayment { batch: signed, payment: payment.clone(), path: path.clone() })),
+            Evidence::BadPayment(Box::new(BadPayment {
+                batch: signed,
+                payment: payment.clone(),
+                path: path.clone(),
+            })),
             [header.to_bytes(), vec![8; 64], payment.to_bytes(), path.to_bytes()].concat(),
         ),
-        (Evidence::Entries(Box::new([entry.clone(), entry])), twice([entry_fields, vec![5; 64]].concat())),
-        (Evidence::LogVotes(Box::new([log_vote, log_vote])), twice([log_vote_fields, vec![5; 64]].concat())),
+        (
+            Evidence::Entries(Box::new([entry.clone(), entry])),
+            twice([entry_fields, vec![5; 64]].concat()),
+        ),
+        (
+            Evidence::LogVotes(Box::new([log_vote, log_vote])),
+            twice([log_vote_fields, vec![5; 64]].concat()),
+        ),
     ];
     let table = table("## Evidence\n");
     assert_eq!(records.len(), table.len());
@@ -382,18 +434,29 @@ fn account_proof_tables_are_the_encoding() {
     assert_eq!(&bytes[..212], &head[..]);
     assert_eq!(parts.digest(), hash::hash(Domain::State, &bytes[..208]));
     // The end is the payer's leaf: tag, sum, length, balance and next seq.
-    let end = [&[1][..], &5_000u64.to_le_bytes(), &16u16.to_le_bytes(), &5_000u64.to_le_bytes(), &1u64.to_le_bytes()]
-        .concat();
+    let end = [
+        &[1][..],
+        &5_000u64.to_le_bytes(),
+        &16u16.to_le_bytes(),
+        &5_000u64.to_le_bytes(),
+        &1u64.to_le_bytes(),
+    ]
+    .concat();
     assert!(proof.ends_with(&end));
     assert_eq!(proof[..2], [0, 1], "root depth of a network of level 0, one level");
     let sum = 6_007u64.to_le_bytes();
-    assert_eq!(proof[2..12], [&[0, 3][..], &sum].concat(), "no skip, sibling form with both siblings");
+    assert_eq!(
+        proof[2..12],
+        [&[0, 3][..], &sum].concat(),
+        "no skip, sibling form with both siblings"
+    );
     assert_eq!(proof.len(), 2 + 10 + 64 + end.len());
     // The other proof: midstate form, then the third account's leaf with its value.
     let bytes = absent.to_bytes();
     let proof = &bytes[212..];
     assert_eq!(proof[..12], [&[0, 1, 0, 128][..], &sum].concat());
-    let end = [&7u64.to_le_bytes()[..], &16u16.to_le_bytes(), &7u64.to_le_bytes(), &[0; 8]].concat();
+    let end =
+        [&7u64.to_le_bytes()[..], &16u16.to_le_bytes(), &7u64.to_le_bytes(), &[0; 8]].concat();
     assert_eq!(proof[44], 2, "tag, after a midstate of 32 bytes");
     assert_eq!(proof[77..], end, "after the key of 32 bytes");
 }

@@ -24,7 +24,8 @@ pub struct Shield {
     /// The key that pays, and that owns the private balance.
     #[command(flatten)]
     pub payer: Payer,
-    /// Amount in base units, or `all`. The pool's storage fee comes out of it, and the network's fee is paid on top
+    /// Amount in base units, or `all`. The pool's storage fee comes out of it, and the network's
+    /// fee is paid on top
     #[arg(long, value_name = "UNITS", value_parser = parse_sum)]
     pub amount: Sum,
     /// Whether it continues an earlier payment.
@@ -80,7 +81,8 @@ pub enum Account {
     Balance(View),
     /// List private payments, newest first
     History(View),
-    /// Continue the private payments whose outcome was never shown, unless they have expired. Repeating it is safe
+    /// Continue the private payments whose outcome was never shown, unless they have expired.
+    /// Repeating it is safe
     Finish {
         /// The key.
         #[command(flatten)]
@@ -89,7 +91,8 @@ pub enum Account {
         #[command(flatten)]
         timeout: Timeout,
     },
-    /// Write the key that reads all past and future private payments of an account, and cannot spend
+    /// Write the key that reads all past and future private payments of an account, and cannot
+    /// spend
     ViewingKey {
         /// The key.
         #[command(flatten)]
@@ -109,7 +112,8 @@ pub struct View {
     /// The key.
     #[command(flatten)]
     pub owner: Owner,
-    /// Read the account of the viewing key in this file, which only you may be able to read. - for standard input
+    /// Read the account of the viewing key in this file, which only you may be able to read. - for
+    /// standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "from", "key_file"])]
     pub viewing_key: Option<PathBuf>,
     /// When to stop waiting.
@@ -122,9 +126,11 @@ pub struct View {
 pub enum Pool {
     /// Show the terms and the size of the network's pool
     Show(Timeout),
-    /// Create the pool that the network's genesis names, and store its proving key there. Anybody can do that, and repeating it is safe
+    /// Create the pool that the network's genesis names, and store its proving key there. Anybody
+    /// can do that, and repeating it is safe
     Create(CreatePool),
-    /// Make a proving key for the genesis of a test network, on this machine alone. The pool's users have to trust you
+    /// Make a proving key for the genesis of a test network, on this machine alone. The pool's
+    /// users have to trust you
     MakeKey {
         /// Folder for the key's file
         #[arg(long, value_name = "FOLDER", default_value = ".")]

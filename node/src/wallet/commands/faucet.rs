@@ -53,19 +53,21 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
     loop {
         let balance = balance_of(&context.remote, &address).unwrap_or(before);
         if let Some(received) = balance.checked_sub(before).filter(|received| *received > 0) {
-            let json =
-                json!({ "address": address, "id": id, "amount": received.to_string(), "balance": balance.to_string() });
+            let json = json!({ "address": address, "id": id, "amount": received.to_string(), "balance": balance.to_string() });
             return Ok(Report::new(format!("received {received}\n{address} has {balance}"), json));
         }
         if started.elapsed() >= patience {
-            let text = "the faucet may have taken the request, but the balance has not grown yet. Check it with: smt-node wallet balance";
-            return Err(Failure::text(Exit::Unfinished, ErrorKind::Timeout.word(), text).with("id", json!(id)));
+            let text = "the faucet may have taken the request, but the balance has not grown yet. \
+                        Check it with: smt-node wallet balance";
+            return Err(Failure::text(Exit::Unfinished, ErrorKind::Timeout.word(), text)
+                .with("id", json!(id)));
         }
         std::thread::sleep(POLL);
     }
 }
 
-/// The network's first endpoint that has a faucet, or else the faucet that one of them refers to. That is used for nothing else.
+/// The network's first endpoint that has a faucet, or else the faucet that one of them refers to.
+/// That is used for nothing else.
 fn find(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
     let none = |text: &str| Failure::text(Exit::Failed, ErrorKind::NotAvailable.word(), text);
     if network.genesis().kind() == NetworkKind::Value {
@@ -76,13 +78,18 @@ fn find(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
         return Ok(own);
     }
     let (referring, silent) = remote.preferring(|info| info.faucet_url.is_some())?;
-    if let Some(url) = referring.node_info()?.faucet_url.and_then(|url| names::endpoint(&url).ok()) {
+    if let Some(url) = referring.node_info()?.faucet_url.and_then(|url| names::endpoint(&url).ok())
+    {
         let name = remote.name().cloned().unwrap_or_else(NetworkName::local);
-        return Ok(Remote::named(name, Named { genesis_hash: network.hash(), endpoints: vec![url] }));
+        return Ok(Remote::named(
+            name,
+            Named { genesis_hash: network.hash(), endpoints: vec![url] },
+        ));
     }
     if silent > 0 {
         let text = format!(
-            "no endpoint that answers has a faucet, and {silent} of this network's cannot be reached. Try again later"
+            "no endpoint that answers has a faucet, and {silent} of this network's cannot be \
+             reached. Try again later"
         );
         return Err(Failure::text(Exit::Unfinished, "unreachable", text));
     }

@@ -43,25 +43,32 @@ fn phrase_in(shard: ShardAddress) -> Result<Phrase, Failure> {
 
 pub(super) fn phrase(context: &Context, flags: &ShowPhrase) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
-    let name = flags.name.as_ref().map_or_else(|| only_key(&context.dir), |name| Ok(keystore.find(name)?))?.name;
+    let name = flags
+        .name
+        .as_ref()
+        .map_or_else(|| only_key(&context.dir), |name| Ok(keystore.find(name)?))?
+        .name;
     let phrase = keystore.phrase(&name, &flags.passphrase.ask(name.as_str())?)?;
     match &flags.out {
         Some(path) => write_phrase(&name, &phrase, path)?,
         None if show_phrase(&name, &phrase) => {}
         None => {
-            let text = "a recovery phrase is shown only on a terminal, so that it reaches no log; use --out FILE";
+            let text = "a recovery phrase is shown only on a terminal, so that it reaches no log; \
+                        use --out FILE";
             return Err(Failure::text(Exit::Usage, "no_terminal", text));
         }
     }
     Ok(Report::new("", json!({ "name": name.as_str() })))
 }
 
-/// Shows a phrase if standard error is a terminal: anything else may be a log. Returns whether it is.
+/// Shows a phrase if standard error is a terminal: anything else may be a log. Returns whether it
+/// is.
 fn show_phrase(name: &KeyName, phrase: &Phrase) -> bool {
     let is_terminal = io::stderr().is_terminal();
     if is_terminal {
         say(&format!(
-            "Write down the recovery phrase of {name}. Anybody who knows these words can spend the key's money.\n "
+            "Write down the recovery phrase of {name}. Anybody who knows these words can spend \
+             the key's money.\n "
         ));
         say(&phrase.words());
         say(" ");
@@ -70,8 +77,12 @@ fn show_phrase(name: &KeyName, phrase: &Phrase) -> bool {
 }
 
 fn write_phrase(name: &KeyName, phrase: &Phrase, path: &Path) -> Result<(), Failure> {
-    durable::create(path, phrase.words().as_bytes()).map_err(|error| Failure::file(path, &error))?;
-    say(&format!("the recovery phrase of {name} is in {}, unencrypted; move it to a safe place", path.display()));
+    durable::create(path, phrase.words().as_bytes())
+        .map_err(|error| Failure::file(path, &error))?;
+    say(&format!(
+        "the recovery phrase of {name} is in {}, unencrypted; move it to a safe place",
+        path.display()
+    ));
     Ok(())
 }
 
@@ -79,20 +90,27 @@ pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Fail
     let keystore = Keystore::open(&context.dir)?;
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
     let seeds = Phrase::parse(&read_words(flags.phrase_file.as_deref())?)?.seeds(flags.account);
-    let entry = keystore.create_recovered(&name, &seeds, &flags.passphrase.ask_new(name.as_str())?, Cost::DEFAULT);
+    let entry = keystore.create_recovered(
+        &name,
+        &seeds,
+        &flags.passphrase.ask_new(name.as_str())?,
+        Cost::DEFAULT,
+    );
     let entry = entry.map_err(|error| match &error {
         KeystoreError::Held(held) => {
-            let text =
-                format!("{error}. If you have lost its passphrase, first move {} away", keystore.path(held).display());
+            let text = format!(
+                "{error}. If you have lost its passphrase, first move {} away",
+                keystore.path(held).display()
+            );
             Failure::text(Exit::Failed, "key_exists", text)
         }
         _ => error.into(),
     })?;
     if hrp == Hrp::Dev {
-        // On a new machine the wallet knows no network yet, and the address would look like a stranger's.
-        say(
-            "this is the key's address on development networks; after `smt-node join`, `wallet list` shows the one that you know",
-        );
+        // On a new machine the wallet knows no network yet, and the address would look like a
+        // stranger's.
+        say("this is the key's address on development networks; after `smt-node join`, `wallet \
+             list` shows the one that you know");
     }
     Ok(kept(&keystore, &entry, hrp, "keep the recovery phrase, as this file does not have it"))
 }
@@ -109,7 +127,8 @@ pub(super) fn import(context: &Context, flags: &Import) -> Result<Report, Failur
     Ok(kept(&keystore, &entry, hrp, "without its passphrase the key is lost"))
 }
 
-/// The requested name if it is free, or the first free `key-N`. Checked before asking for a passphrase.
+/// The requested name if it is free, or the first free `key-N`. Checked before asking for a
+/// passphrase.
 pub(super) fn free_name(keystore: &Keystore, asked: Option<&KeyName>) -> Result<KeyName, Failure> {
     if let Some(name) = asked {
         return if keystore.path(name).exists() {
@@ -143,8 +162,13 @@ pub(super) fn list(context: &Context, flags: &List) -> Result<Report, Failure> {
     let shown: Vec<_> = entries.iter().map(show).collect();
     let human = match shown.as_slice() {
         [] => "no keys; create one with: smt-node wallet new".into(),
-        keys => keys.iter().map(|(name, address)| format!("{name}  {address}")).collect::<Vec<_>>().join("\n"),
+        keys => keys
+            .iter()
+            .map(|(name, address)| format!("{name}  {address}"))
+            .collect::<Vec<_>>()
+            .join("\n"),
     };
-    let keys: Vec<_> = shown.iter().map(|(name, address)| json!({ "name": name, "address": address })).collect();
+    let keys: Vec<_> =
+        shown.iter().map(|(name, address)| json!({ "name": name, "address": address })).collect();
     Ok(Report::new(human, json!({ "keys": keys })))
 }

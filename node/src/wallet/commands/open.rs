@@ -19,7 +19,9 @@ pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
     let payer = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
     let open = network.journal(payer).open_entries().map_err(IntoFailure::into_failure)?;
     let mut lines: Vec<_> = open.iter().map(|entry| line(&network, entry)).collect();
-    lines.extend((!open.is_empty()).then(|| "`smt-node wallet finish` shows their outcomes".to_owned()));
+    lines.extend(
+        (!open.is_empty()).then(|| "`smt-node wallet finish` shows their outcomes".to_owned()),
+    );
     let payments: Vec<_> = open.iter().map(|entry| fields(&network, entry)).collect();
 
     let mut private = Vec::new();
@@ -31,7 +33,9 @@ pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
         }
         lines.extend(private.iter().map(|(line, _)| line.clone()));
         lines.push(
-            "`smt-node wallet private finish` sends those whose deadline has not passed, and shows which ones were paid".to_owned(),
+            "`smt-node wallet private finish` sends those whose deadline has not passed, and \
+             shows which ones were paid"
+                .to_owned(),
         );
     }
     let private: Vec<_> = private.into_iter().map(|(_, fields)| fields).collect();
@@ -43,7 +47,8 @@ pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failur
     let network = context.network(None)?;
     let payer = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
     let sender = Sender::new(&context.remote, &network, payer);
-    let finished = sender.finish(Patience::new(Progress::Final, Duration::from_secs(flags.timeout.into())));
+    let finished =
+        sender.finish(Patience::new(Progress::Final, Duration::from_secs(flags.timeout.into())));
     let (mut lines, mut payments, mut ended) = (Vec::new(), Vec::new(), Vec::new());
     for (entry, sent) in finished.map_err(IntoFailure::into_failure)? {
         let (outcome, text) = match &sent {
@@ -51,7 +56,10 @@ pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failur
             Err(error @ SendError::Dead { .. }) => ("void", format!("not paid: {error}")),
             Err(SendError::Returned { refusal, .. }) => (
                 "refused",
-                one_line(&format!("refused, so the amount comes back: {} ({})", refusal.text, refusal.kind)),
+                one_line(&format!(
+                    "refused, so the amount comes back: {} ({})",
+                    refusal.text, refusal.kind
+                )),
             ),
             Err(error) => ("unknown", format!("still open: {error}")),
         };
@@ -66,17 +74,26 @@ pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failur
         payments.push(fields);
     }
     let has_private = smt_private::has_open_payments(&network, &payer);
-    lines.extend(
-        has_private.then(|| "this key has open private payments, which `smt-node wallet open` lists".to_owned()),
-    );
+    lines.extend(has_private.then(|| {
+        "this key has open private payments, which `smt-node wallet open` lists".to_owned()
+    }));
     let human = if lines.is_empty() { NONE.to_owned() } else { lines.join("\n") };
     let is_done = ended.len() == payments.len();
-    let reported: Option<Box<dyn Reported>> = Some(Box::new(ReportedPayments(sender.journal, ended)));
+    let reported: Option<Box<dyn Reported>> =
+        Some(Box::new(ReportedPayments(sender.journal, ended)));
     if is_done {
-        return Ok(Report { human, json: json!({ "payments": payments, "has_private": has_private }), reported });
+        return Ok(Report {
+            human,
+            json: json!({ "payments": payments, "has_private": has_private }),
+            reported,
+        });
     }
-    let text = format!("some payments are still open; repeat the command, or try another node (--rpc URL)\n{human}");
-    let mut failure = Failure::text(Exit::Unfinished, "outcome_unknown", text).with("payments", payments);
+    let text = format!(
+        "some payments are still open; repeat the command, or try another node (--rpc \
+         URL)\n{human}"
+    );
+    let mut failure =
+        Failure::text(Exit::Unfinished, "outcome_unknown", text).with("payments", payments);
     failure.reported = reported;
     Err(failure)
 }

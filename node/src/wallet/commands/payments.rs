@@ -14,7 +14,10 @@ use smt_client::send::{self, Patience, Progress, Request, SendError, Sent};
 use smt_genesis::{LightKey, Trust};
 use smt_types::crypto::SecretKey;
 use smt_types::payment::MAX_PAYMENT_BYTES;
-use smt_types::{Address, Amount, Bounded, Canonical, NetworkId, NetworkKind, Payment, PaymentId, Seq, SignedPayment};
+use smt_types::{
+    Address, Amount, Bounded, Canonical, NetworkId, NetworkKind, Payment, PaymentId, Seq,
+    SignedPayment,
+};
 use smt_wallet::keystore::KeyName;
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
@@ -34,11 +37,16 @@ pub(crate) fn signing_key(
     key_file: Option<&Path>,
     passphrase: &PassphraseSource,
 ) -> Result<SecretKey, Failure> {
-    signing_seed(wallet_dir, from, key_file, passphrase).map(|seed| SecretKey::from_seed(*seed.as_bytes()))
+    signing_seed(wallet_dir, from, key_file, passphrase)
+        .map(|seed| SecretKey::from_seed(*seed.as_bytes()))
 }
 
 fn request(what: &What, payee: Address, amount: Amount, again: bool, seq: Option<u64>) -> Request {
-    Request { again, seq: seq.map(Seq), ..Request::new(payee, amount, what.memo.clone().into_bytes()) }
+    Request {
+        again,
+        seq: seq.map(Seq),
+        ..Request::new(payee, amount, what.memo.clone().into_bytes())
+    }
 }
 
 /// Names the fee before anything is signed.
@@ -48,7 +56,8 @@ fn announce_fee(network: &Network) {
     }
 }
 
-/// The most that an account can pay. It is at least 1, so that an account without money is refused like any other that has too little.
+/// The most that an account can pay. It is at least 1, so that an account without money is refused
+/// like any other that has too little.
 fn all_of(context: &Context, network: &Network, payer: &Address) -> Result<Amount, Failure> {
     let balance = Amount(context.remote.account(&network.show(payer))?.balance.0);
     Ok(balance.checked_sub(network.fee()).unwrap_or_default().max(Amount(1)))
@@ -61,12 +70,18 @@ fn patience(until: &Until, payee: &Address) -> Patience {
 }
 
 /// Polls until a proof covers the payment.
-fn until_proven(context: &Context, until: &Until, patience: Patience, sent: Sent) -> Result<Sent, SendError> {
+fn until_proven(
+    context: &Context,
+    until: &Until,
+    patience: Patience,
+    sent: Sent,
+) -> Result<Sent, SendError> {
     let (seq, id) = (sent.entry.seq(), sent.entry.id());
     let mut stage = sent.stage;
     while until.wait == Some(Wait::Proven) && stage != Progress::Proven {
         if patience.left().is_zero() {
-            let cause = Box::new(smt_client::Error::new("timeout", "no proof covers the payment yet"));
+            let cause =
+                Box::new(smt_client::Error::new("timeout", "no proof covers the payment yet"));
             return Err(SendError::Unfinished { seq, id, stage: Some(stage), waits: None, cause });
         }
         std::thread::sleep(POLL);
@@ -85,7 +100,8 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let key = SecretKey::from_seed(*seed.as_bytes());
     let sender = Sender::new(&context.remote, &network, key.public().address()).telling(on_resend);
     silence::warn(&network, &context.remote, &key.public().address(), &payee);
-    let keyed = flags.once.idempotency_key.as_deref().map(|key| sender.journal.by_key(key)).transpose();
+    let keyed =
+        flags.once.idempotency_key.as_deref().map(|key| sender.journal.by_key(key)).transpose();
     let earlier = keyed.map_err(IntoFailure::into_failure)?.flatten();
     let amount = match (flags.what.amount, &earlier) {
         (Sum::Of(amount), _) => amount,
@@ -95,17 +111,26 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     };
     let request = request(&flags.what, payee, amount, flags.once.again, flags.seq);
     let idempotency_period = Duration::from_secs(flags.once.idempotency_period);
-    let request = Request { idempotency_key: flags.once.idempotency_key.clone(), idempotency_period, ..request };
+    let request = Request {
+        idempotency_key: flags.once.idempotency_key.clone(),
+        idempotency_period,
+        ..request
+    };
     let patience = patience(&flags.until, &payee);
     let reserve = |name| smt_private::reserve_key(&network, &seed, name, patience.left());
-    let reservation = request.idempotency_key.as_deref().filter(|_| earlier.is_none()).map(reserve).transpose()?;
+    let reservation = request
+        .idempotency_key
+        .as_deref()
+        .filter(|_| earlier.is_none())
+        .map(reserve)
+        .transpose()?;
     let sent = sender.send(&key, &request, patience);
     drop(reservation);
     told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)))
 }
 
-/// Pays an object for another command, and returns the report with the object's verified answer. Until the caller notes the report or the
-/// refusal, an equal request continues this payment.
+/// Pays an object for another command, and returns the report with the object's verified answer.
+/// Until the caller notes the report or the refusal, an equal request continues this payment.
 pub(crate) fn pay(
     network: &Network,
     remote: &Remote,
@@ -117,7 +142,8 @@ pub(crate) fn pay(
     silence::warn(network, remote, &key.public().address(), &request.payee);
     let is_new = |name: &&str| !sender.journal.by_key(name).is_ok_and(|earlier| earlier.is_some());
     let reserve = |name| smt_private::reserve_key(network, &Seed::new(*key.seed()), name, timeout);
-    let _reservation = request.idempotency_key.as_deref().filter(is_new).map(reserve).transpose()?;
+    let _reservation =
+        request.idempotency_key.as_deref().filter(is_new).map(reserve).transpose()?;
     let sent = sender.send(key, request, Patience::new(Progress::Credited, timeout));
     let answer = sent.as_ref().ok().and_then(|sent| sent.paid.as_ref()?.answer.clone());
     Ok((told(&sender, sent)?, answer.unwrap_or_default()))
@@ -131,17 +157,27 @@ pub(super) fn submit(context: &Context, flags: &Submit) -> Result<Report, Failur
     let signed = read_payment(&flags.file)?;
     let network = context.network(None)?;
     if signed.payment.network != network.id() {
-        return Err(NetworkError::Number { found: network.id(), wanted: signed.payment.network }.into());
+        return Err(
+            NetworkError::Number { found: network.id(), wanted: signed.payment.network }.into()
+        );
     }
     let sender = Sender::new(&context.remote, &network, signed.payment.payer.address());
     let patience = patience(&flags.until, &signed.payment.payee);
-    silence::warn(&network, &context.remote, &signed.payment.payer.address(), &signed.payment.payee);
+    silence::warn(
+        &network,
+        &context.remote,
+        &signed.payment.payer.address(),
+        &signed.payment.payee,
+    );
     let sent = sender.submit(&signed, patience);
     told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)))
 }
 
 /// The report about a sent payment.
-pub(super) fn told(sender: &Sender<'_>, outcome: Result<Sent, SendError>) -> Result<Report, Failure> {
+pub(super) fn told(
+    sender: &Sender<'_>,
+    outcome: Result<Sent, SendError>,
+) -> Result<Report, Failure> {
     match outcome {
         Ok(sent) => Ok(paid(sender, &sent)),
         Err(error) => {
@@ -153,12 +189,15 @@ pub(super) fn told(sender: &Sender<'_>, outcome: Result<Sent, SendError>) -> Res
             };
             let mut failure = error.into_failure();
             if let Some(seq) = seq {
-                let is_paid = sender.journal.state(seq).map_err(IntoFailure::into_failure)? == State::Paid;
+                let is_paid =
+                    sender.journal.state(seq).map_err(IntoFailure::into_failure)? == State::Paid;
                 let entry = sender.journal.entry(seq).map_err(IntoFailure::into_failure)?;
-                let may_return = is_paid && entry.is_some_and(|entry| entry.signed.payment.payee.is_object());
+                let may_return =
+                    is_paid && entry.is_some_and(|entry| entry.signed.payment.payee.is_object());
                 failure = failure.with("paid", (!may_return).then_some(is_paid));
             }
-            failure.reported = settled.map(|seq| Box::new(ReportedPayments(sender.journal.clone(), vec![seq])) as _);
+            failure.reported = settled
+                .map(|seq| Box::new(ReportedPayments(sender.journal.clone(), vec![seq])) as _);
             Err(failure)
         }
     }
@@ -170,17 +209,25 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
     let (id, payee) = (payment.id(), network.show(&payment.payee));
     let (is_paid, epoch) = (sent.paid.is_some(), sent.paid.as_ref().map(|paid| paid.epoch));
     let stage = sent.stage.word();
-    let (answer, reply_receipt) =
-        sent.paid.as_ref().map_or((None, None), |paid| (paid.answer.as_ref(), paid.reply_receipt.as_ref()));
+    let (answer, reply_receipt) = sent
+        .paid
+        .as_ref()
+        .map_or((None, None), |paid| (paid.answer.as_ref(), paid.reply_receipt.as_ref()));
     let may_return = is_paid && payment.payee.is_object() && answer.is_none();
     let mut human = if is_paid {
         let epoch = epoch.map(|epoch| format!(" in epoch {epoch}")).unwrap_or_default();
         let (verb, more) = match sent.stage {
-            _ if may_return => {
-                ("sent", format!("\nthe object may still refuse it: see `smt-node wallet receipt {id} --outcome`"))
-            }
+            _ if may_return => (
+                "sent",
+                format!(
+                    "\nthe object may still refuse it: see `smt-node wallet receipt {id} \
+                     --outcome`"
+                ),
+            ),
             Progress::Final => ("paid", String::new()),
-            Progress::Credited if answer.is_some() => ("paid", "\naccepted by the object; receipt verified".into()),
+            Progress::Credited if answer.is_some() => {
+                ("paid", "\naccepted by the object; receipt verified".into())
+            }
             // No receipt proves these stages.
             _ => ("paid", format!("\n{stage}, according to the node")),
         };
@@ -193,10 +240,13 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
     }
     human.push_str(&format!("\npayment {id}\nseq {}", payment.seq));
     // The genesis is pinned, so its key is valid.
-    let key = (sent.stage == Progress::Proven).then(|| LightKey::of(network.genesis()).ok().flatten());
+    let key =
+        (sent.stage == Progress::Proven).then(|| LightKey::of(network.genesis()).ok().flatten());
     let trust = key.flatten().map(|key| key.trust);
     if let Some(trust) = trust {
-        human.push_str(&format!("\nproof: not checked here, but by `smt-node light verify`\n{trust}"));
+        human.push_str(&format!(
+            "\nproof: not checked here, but by `smt-node light verify`\n{trust}"
+        ));
     }
     human.push_str(resumed(sent.resumed, sent.entry.key.is_some()));
     let word = |state: &State| if *state == State::Paid { "final" } else { "void" };
@@ -214,14 +264,22 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
         "idempotency_key": sent.entry.key, "trust": trust.map(Trust::as_str),
         "answer": answer.map(hex::encode), "reply_receipt": reply_receipt.map(hex::encode),
     });
-    Report { human, json, reported: Some(Box::new(ReportedPayments(sender.journal.clone(), vec![payment.seq]))) }
+    Report {
+        human,
+        json,
+        reported: Some(Box::new(ReportedPayments(sender.journal.clone(), vec![payment.seq]))),
+    }
 }
 
 pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
     let chosen = || context.choice.pinned(None, "give --network-id").map(|network| network.id());
     let id = flags.network_id.map_or_else(chosen, |number| Ok(NetworkId(number)))?;
     if context.choice.network.is_some() && context.remote.name().is_some() && chosen()? != id {
-        return Err(Failure::text(Exit::Failed, "wrong_network", "--network and --network-id name different networks"));
+        return Err(Failure::text(
+            Exit::Failed,
+            "wrong_network",
+            "--network and --network-id name different networks",
+        ));
     }
     let Sum::Of(amount) = flags.what.amount else {
         return Err(Failure::text(
@@ -236,7 +294,9 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
             payee_of(&context.dir, network.hrp(), &flags.what.to)?
         }
         // Signing works offline. Without a genesis, the number tells the kind of network.
-        Err(NetworkError::Unknown(_)) => payee_of(&context.dir, NetworkKind::of_number(id).hrp(), &flags.what.to)?,
+        Err(NetworkError::Unknown(_)) => {
+            payee_of(&context.dir, NetworkKind::of_number(id).hrp(), &flags.what.to)?
+        }
         Err(error) => return Err(error.into()),
     };
     let request = request(&flags.what, payee, amount, flags.again, Some(flags.seq));
@@ -251,24 +311,36 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
         payee,
         amount,
         memo,
-        // Not random: signing the same terms at the same seq on another machine must give the same payment, not a conflict.
+        // Not random: signing the same terms at the same seq on another machine must give the same
+        // payment, not a conflict.
         nonce: 0,
     };
     let journal = Journal::open(&folder::network_dir(&context.dir, id), id, key.public().address());
-    let signed = record(&journal, &request, payment.sign(&key)).map_err(IntoFailure::into_failure)?;
+    let signed =
+        record(&journal, &request, payment.sign(&key)).map_err(IntoFailure::into_failure)?;
     let text = hex::encode(signed.to_bytes());
     let id = signed.payment.id();
     if let Some(path) = &flags.out {
-        durable::create(path, format!("{text}\n").as_bytes()).map_err(|error| Failure::file(path, &error))?;
+        durable::create(path, format!("{text}\n").as_bytes())
+            .map_err(|error| Failure::file(path, &error))?;
         say(&format!("payment {id} signed at seq {}, in {}", flags.seq, path.display()));
     }
     let human = if flags.out.is_some() { String::new() } else { text.clone() };
-    Ok(Report::new(human, json!({ "id": id.to_string(), "seq": flags.seq.to_string(), "payment": text })))
+    Ok(Report::new(
+        human,
+        json!({ "id": id.to_string(), "seq": flags.seq.to_string(), "payment": text }),
+    ))
 }
 
 /// Records a payment that is signed offline.
-fn record(journal: &Journal, request: &Request, signed: SignedPayment) -> Result<SignedPayment, SendError> {
-    let lock = block_on(journal.lock(Patience::new(Progress::Received, Duration::from_secs(30)).deadline))?;
+fn record(
+    journal: &Journal,
+    request: &Request,
+    signed: SignedPayment,
+) -> Result<SignedPayment, SendError> {
+    let lock = block_on(
+        journal.lock(Patience::new(Progress::Received, Duration::from_secs(30)).deadline),
+    )?;
     // An equal payment at another seq may be meant, if someone gave a wrong seq.
     send::earlier(journal, request)?;
     Ok(lock.record(Entry { signed, key: None })?.signed)
@@ -277,16 +349,24 @@ fn record(journal: &Journal, request: &Request, signed: SignedPayment) -> Result
 pub(super) fn read_payment(path: &Path) -> Result<SignedPayment, Failure> {
     let bad = |message: String| Failure::text(Exit::Failed, ErrorKind::BadEncoding.word(), message);
     let text = read_input(path, MAX_PAYMENT_BYTES.saturating_mul(2).saturating_add(64))?;
-    let no_hex = |why: String| bad(format!("{} is no signed payment in hex: {why}", path.display()));
+    let no_hex =
+        |why: String| bad(format!("{} is no signed payment in hex: {why}", path.display()));
     let text = smt_base::text::decode(&text).map_err(|error| no_hex(error.to_string()))?;
-    let bytes =
-        hex::decode(smt_base::text::without_0x(text.trim_ascii())).map_err(|error| no_hex(error.to_string()))?;
-    let signed = SignedPayment::from_bytes(&bytes, MAX_PAYMENT_BYTES).map_err(|error| match error {
-        smt_types::DecodeError::WeakKey => Failure::new(Exit::Failed, ErrorKind::WeakKey.word(), &error),
-        other => bad(format!("{} is no signed payment: {other}", path.display())),
-    })?;
+    let bytes = hex::decode(smt_base::text::without_0x(text.trim_ascii()))
+        .map_err(|error| no_hex(error.to_string()))?;
+    let signed =
+        SignedPayment::from_bytes(&bytes, MAX_PAYMENT_BYTES).map_err(|error| match error {
+            smt_types::DecodeError::WeakKey => {
+                Failure::new(Exit::Failed, ErrorKind::WeakKey.word(), &error)
+            }
+            other => bad(format!("{} is no signed payment: {other}", path.display())),
+        })?;
     if !signed.is_signed() {
-        return Err(Failure::text(Exit::Failed, ErrorKind::BadSignature.word(), "the payer's signature is invalid"));
+        return Err(Failure::text(
+            Exit::Failed,
+            ErrorKind::BadSignature.word(),
+            "the payer's signature is invalid",
+        ));
     }
     Ok(signed)
 }

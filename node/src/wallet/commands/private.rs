@@ -26,14 +26,24 @@ pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failur
 
 pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     if flags.seq.is_some() || flags.until.wait == Some(Wait::Proven) {
-        return Err(Failure::text(Exit::Usage, "usage", "a private payment takes neither --seq nor --wait proven"));
+        return Err(Failure::text(
+            Exit::Usage,
+            "usage",
+            "a private payment takes neither --seq nor --wait proven",
+        ));
     }
     let timeout = flags.until.timeout.map_or(Timeout::USUAL, |seconds| Timeout { seconds });
     let node = node_of(context, network_of(context, flags)?, timeout)?;
     let (found, payee) = PrivateAddress::parse(&flags.what.to)
         .map_err(|error| bad_address(format!("not a private address: {error}")))?;
     check_prefix(found, node.network().hrp(), "the private address")?;
-    pay(context, &node, &flags.payer, request(payee.to_bech32(found), &flags.what, &flags.once), flags.once.again)
+    pay(
+        context,
+        &node,
+        &flags.payer,
+        request(payee.to_bech32(found), &flags.what, &flags.once),
+        flags.once.again,
+    )
 }
 
 pub(super) fn unshield(context: &Context, flags: &Unshield) -> Result<Report, Failure> {
@@ -51,7 +61,13 @@ fn request(payee: String, what: &What, once: &Once) -> Request {
     }
 }
 
-fn pay(context: &Context, node: &Node, payer: &Payer, request: Request, again: bool) -> Result<Report, Failure> {
+fn pay(
+    context: &Context,
+    node: &Node,
+    payer: &Payer,
+    request: Request,
+    again: bool,
+) -> Result<Report, Failure> {
     let seeds = seeds(context, None, payer)?;
     smt_private::Payer::new(node, &created(context, node)?, &seeds)?.pay(request, again)
 }
@@ -59,7 +75,8 @@ fn pay(context: &Context, node: &Node, payer: &Payer, request: Request, again: b
 pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Failure> {
     match action {
         Account::Address { owner, prefix } => {
-            let address = viewing_key(&owner.seeds(context)?).address().to_bech32(hrp(context, prefix)?);
+            let address =
+                viewing_key(&owner.seeds(context)?).address().to_bech32(hrp(context, prefix)?);
             Ok(Report::new(address.clone(), json!({ "address": address })))
         }
         Account::Balance(flags) => {
@@ -79,27 +96,32 @@ pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Fai
             durable::create(out, key.as_bytes()).map_err(|error| Failure::file(out, &error))?;
             let file = out.display().to_string();
             let human = format!(
-                "the viewing key is in {file}, unencrypted. It shows all past and future private payments of this key"
+                "the viewing key is in {file}, unencrypted. It shows all past and future private \
+                 payments of this key"
             );
             Ok(Report::new(human, json!({ "file": file })))
         }
     }
 }
 
-/// The node, the key that reads the account, and the owner's secrets unless a viewing key was given.
+/// The node, the key that reads the account, and the owner's secrets unless a viewing key was
+/// given.
 fn viewer(context: &Context, flags: &View) -> Result<(Node, ViewingKey, Option<Seeds>), Failure> {
     let node = node(context, flags.timeout)?;
     let Some(path) = &flags.viewing_key else {
         return flags.owner.seeds(context).map(|seeds| (node, viewing_key(&seeds), Some(seeds)));
     };
-    let bad = |error| Failure::text(Exit::Failed, "not_a_key", format!("not a viewing key: {error}"));
+    let bad =
+        |error| Failure::text(Exit::Failed, "not_a_key", format!("not a viewing key: {error}"));
     let (found, key) = ViewingKey::parse(read_words(Some(path))?.trim()).map_err(bad)?;
     check_prefix(found, node.network().hrp(), "the viewing key").map(|()| (node, key, None))
 }
 
 pub(super) fn pool(context: &Context, action: &Pool) -> Result<Report, Failure> {
     match action {
-        Pool::Show(timeout) => node(context, *timeout).and_then(|node| report::pool(&node, &created(context, &node)?)),
+        Pool::Show(timeout) => {
+            node(context, *timeout).and_then(|node| report::pool(&node, &created(context, &node)?))
+        }
         Pool::Create(flags) => {
             let node = node(context, flags.timeout)?;
             let pool = NetworkPool::of(&node)?;
@@ -107,9 +129,12 @@ pub(super) fn pool(context: &Context, action: &Pool) -> Result<Report, Failure> 
             report::pool(&node, &pool)
         }
         Pool::MakeKey { out } => {
-            let made = Prover::solo(out).map_err(|error| Failure::new(Exit::Failed, "bad_proving_key", &error));
+            let made = Prover::solo(out)
+                .map_err(|error| Failure::new(Exit::Failed, "bad_proving_key", &error));
             let file = made?.1.display().to_string();
-            let human = format!("the proving key is in {file}; name it as `pool_key` in the network's description");
+            let human = format!(
+                "the proving key is in {file}; name it as `pool_key` in the network's description"
+            );
             Ok(Report::new(human, json!({ "file": file })))
         }
     }
@@ -121,12 +146,13 @@ fn created(context: &Context, node: &Node) -> Result<NetworkPool, Failure> {
     match pool.exists(node)? {
         true => {}
         false if node.network().genesis().pool.is_none() => {
-            say("creating this development network's shielded pool; that happens once, and costs you nothing");
+            say("creating this development network's shielded pool; that happens once, and costs \
+                 you nothing");
             quietly(|| (context.create_pool)(&context.choice, node, &pool, None))?;
         }
         false => {
-            let text = "the node says that nobody has created the network's pool yet; anybody who has its proving key can do that with: \
-                smt-node wallet pool create FILE";
+            let text = "the node says that nobody has created the network's pool yet; anybody who \
+                        has its proving key can do that with: smt-node wallet pool create FILE";
             return Err(Failure::text(Exit::Unfinished, "not_created", text));
         }
     }
@@ -150,12 +176,15 @@ impl Owner {
 /// Both secrets of a key in the wallet. `name` takes the place of `--from`.
 fn seeds(context: &Context, name: Option<&KeyName>, payer: &Payer) -> Result<Seeds, Failure> {
     if payer.key_file.is_some() {
-        let text = "a key file can pay only in public; private money needs a key from `wallet new` or `wallet recover` (--from NAME)";
+        let text = "a key file can pay only in public; private money needs a key from `wallet \
+                    new` or `wallet recover` (--from NAME)";
         return Err(Failure::text(Exit::Usage, "no_private_key", text));
     }
     let keystore = Keystore::open(&context.dir)?;
-    let name =
-        name.or(payer.from.as_ref()).map_or_else(|| only_key(&context.dir), |name| Ok(keystore.find(name)?))?.name;
+    let name = name
+        .or(payer.from.as_ref())
+        .map_or_else(|| only_key(&context.dir), |name| Ok(keystore.find(name)?))?
+        .name;
     Ok(keystore.unlock_both(&name, &payer.passphrase.ask(name.as_str())?)?)
 }
 

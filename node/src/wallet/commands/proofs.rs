@@ -27,8 +27,13 @@ const PAUSE: Duration = Duration::from_millis(250);
 pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let id = PaymentId(flags.id);
-    let confused =
-        |found| Failure::text(Exit::Failed, "confused_endpoint", format!("the endpoint sent the receipt of {found}"));
+    let confused = |found| {
+        Failure::text(
+            Exit::Failed,
+            "confused_endpoint",
+            format!("the endpoint sent the receipt of {found}"),
+        )
+    };
     if let Some(name) = &flags.at {
         let address = account_of(&context.dir, network.hrp(), name)?;
         let query = RecordQuery { id: id.into(), address: network.show(&address).into() };
@@ -39,12 +44,15 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
         }
         return write_out(flags.out.as_deref(), &bytes, report);
     }
-    let reply = context.remote.call::<GetReceipt>(&ById { id: id.into() }).map_err(|mut failure| {
-        if matches!(failure.kind.as_str(), "unknown_transaction" | "pruned") {
-            failure.message.push_str(". For an operation, or a payment of an object, add --at OBJECT");
-        }
-        failure
-    });
+    let reply =
+        context.remote.call::<GetReceipt>(&ById { id: id.into() }).map_err(|mut failure| {
+            if matches!(failure.kind.as_str(), "unknown_transaction" | "pruned") {
+                failure
+                    .message
+                    .push_str(". For an operation, or a payment of an object, add --at OBJECT");
+            }
+            failure
+        });
     let bytes = reply?.receipt.0;
     let (_, shown) = network.verify(&bytes).map_err(IntoFailure::into_failure)?;
     if shown.id() != id {
@@ -71,7 +79,9 @@ fn history_receipt(context: &Context, query: &RecordQuery) -> Result<Vec<u8>, Fa
     let started = Instant::now();
     loop {
         match context.remote.call::<GetHistoryReceipt>(query) {
-            Err(failure) if failure.kind == "not_yet" && started.elapsed() < CUT_PATIENCE => std::thread::sleep(PAUSE),
+            Err(failure) if failure.kind == "not_yet" && started.elapsed() < CUT_PATIENCE => {
+                std::thread::sleep(PAUSE)
+            }
             reply => return Ok(reply?.receipt.0),
         }
     }
@@ -83,17 +93,17 @@ fn history_receipt(context: &Context, query: &RecordQuery) -> Result<Vec<u8>, Fa
 /// [`Failure`] with the reason.
 pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
     let bytes = read_input(&flags.file, MAX_RECEIPT_BYTES.max(MAX_HISTORY_RECEIPT_BYTES))?;
-    let network =
-        match (&flags.genesis, flags.genesis_hash) {
-            (Some(path), wanted) => {
-                let (genesis, hash) = network::read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, wanted)?;
-                smt_client::Network::trusted(genesis, hash)
-            }
-            (None, hash) => smt_client::Network::clone(&*flags.choice.pinned(
-                hash,
-                "give --genesis FILE, which `smt-node wallet genesis --out FILE` fetches from any node",
-            )?),
-        };
+    let network = match (&flags.genesis, flags.genesis_hash) {
+        (Some(path), wanted) => {
+            let (genesis, hash) =
+                network::read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, wanted)?;
+            smt_client::Network::trusted(genesis, hash)
+        }
+        (None, hash) => smt_client::Network::clone(&*flags.choice.pinned(
+            hash,
+            "give --genesis FILE, which `smt-node wallet genesis --out FILE` fetches from any node",
+        )?),
+    };
     match restarted::origin_of(&bytes, &network, flags)? {
         Some(origin) => origin.judge(verify_on(&origin.network, &bytes)?, flags),
         None => verify_on(&network, &bytes),
@@ -108,25 +118,36 @@ fn verify_on(network: &smt_client::Network, bytes: &[u8]) -> Result<Report, Fail
     Ok(verified(network.genesis(), network.hash(), &shown, bytes))
 }
 
-pub(super) fn verified(genesis: &Genesis, hash: Digest, shown: &FinalPayment, bytes: &[u8]) -> Report {
+pub(super) fn verified(
+    genesis: &Genesis,
+    hash: Digest,
+    shown: &FinalPayment,
+    bytes: &[u8],
+) -> Report {
     let hrp = genesis.hrp();
     let payment = &shown.payment().payment;
     let (payer, payee) = (payment.payer.address().to_bech32(hrp), payment.payee.to_bech32(hrp));
     let (since, until) = shown.served();
     let served = match until {
         Some(until) => format!(
-            "\nsigned by the committee of epochs {since} to {until}. It has closed, and its keys may have leaked since: \
-             `smt-node light fetch --payment ID` proves the payment without them"
+            "\nsigned by the committee of epochs {since} to {until}. It has closed, and its keys \
+             may have leaked since: `smt-node light fetch --payment ID` proves the payment \
+             without them"
         ),
-        None if since.0 > 0 => format!("\nsigned by the committee that serves from epoch {since} on"),
+        None if since.0 > 0 => {
+            format!("\nsigned by the committee that serves from epoch {since} on")
+        }
         None => String::new(),
     };
     let (verb, doubt) = match payment.payee.is_object() {
-        true => ("sent", "\nthe object may have refused it: only the receipt of its reply shows that"),
+        true => {
+            ("sent", "\nthe object may have refused it: only the receipt of its reply shows that")
+        }
         false => ("paid", ""),
     };
     let human = format!(
-        "verified: {payer} {verb} {} to {payee}{}{doubt}\nfinal in epoch {}, seq {}{served}\npayment {}\nnetwork {}, genesis {hash}",
+        "verified: {payer} {verb} {} to {payee}{}{doubt}\nfinal in epoch {}, seq \
+         {}{served}\npayment {}\nnetwork {}, genesis {hash}",
         payment.amount,
         memo_text(&payment.memo),
         shown.epoch(),
@@ -145,24 +166,40 @@ pub(super) fn verified(genesis: &Genesis, hash: Digest, shown: &FinalPayment, by
 }
 
 /// Verifies a history receipt. Returns the report, and the id and shard of the record.
-fn verified_record(network: &smt_client::Network, bytes: &[u8]) -> Result<(Report, (Digest, ShardAddress)), Failure> {
+fn verified_record(
+    network: &smt_client::Network,
+    bytes: &[u8],
+) -> Result<(Report, (Digest, ShardAddress)), Failure> {
     let (receipt, record) = network.verify_record(bytes).map_err(IntoFailure::into_failure)?;
     let (shard, epoch) = (receipt.header.shard, receipt.proof.slot.epoch);
     let (id, (mut text, mut json)) = match &record {
-        Record::Credit(credit) => (credit.payment.0, credit_report(network.prefix(), credit, shard)),
+        Record::Credit(credit) => {
+            (credit.payment.0, credit_report(network.prefix(), credit, shard))
+        }
         Record::Operation(ran) => (ran.id.0, operation_report(network.prefix(), ran)),
         Record::Payment(signed) => {
             let (_, shown) = network.verify(bytes).map_err(IntoFailure::into_failure)?;
-            return Ok((verified(network.genesis(), network.hash(), &shown, bytes), (signed.payment.id().0, shard)));
+            return Ok((
+                verified(network.genesis(), network.hash(), &shown, bytes),
+                (signed.payment.id().0, shard),
+            ));
         }
     };
-    text.push(format!("in epoch {epoch} of shard {shard}; signed in epoch {}", receipt.header.epoch));
-    text.extend([format!("id {id}"), format!("network {}, genesis {}", network.number(), network.hash())]);
+    text.push(format!(
+        "in epoch {epoch} of shard {shard}; signed in epoch {}",
+        receipt.header.epoch
+    ));
+    text.extend([
+        format!("id {id}"),
+        format!("network {}, genesis {}", network.number(), network.hash()),
+    ]);
     let common = json!({
         "id": id.to_hex(), "shard": shard.to_string(), "epoch": epoch.to_string(), "network": network.number(),
         "genesis_hash": network.hash().to_hex(), "receipt": hex::encode(bytes),
     });
-    json.as_object_mut().into_iter().for_each(|fields| fields.extend(common.as_object().cloned().unwrap_or_default()));
+    json.as_object_mut()
+        .into_iter()
+        .for_each(|fields| fields.extend(common.as_object().cloned().unwrap_or_default()));
     Ok((Report::new(lines(text), json), (id, shard)))
 }
 
@@ -176,16 +213,26 @@ fn credit_report(hrp: Hrp, credit: &Credit, shard: ShardAddress) -> (Vec<String>
         Some(_) if credit.payment == PaymentId::of_message(&credit.payer, *seq) => {
             format!("was destroyed, and has left its balance of {amount} to {payee}")
         }
-        Some(Ok(answer)) => format!("accepted the message of {payee} at seq {seq}, and answered {}", cbor_text(answer)),
+        Some(Ok(answer)) => format!(
+            "accepted the message of {payee} at seq {seq}, and answered {}",
+            cbor_text(answer)
+        ),
         Some(Err((kind, text))) => {
-            format!("refused the message of {payee} at seq {seq}, and returns {amount}: {text} ({kind})")
+            format!(
+                "refused the message of {payee} at seq {seq}, and returns {amount}: {text} \
+                 ({kind})"
+            )
         }
         None if payer == payee => format!("collected {amount} in fees"),
         None if credit.payee.is_object() => format!("sent {amount} to {payee}{}", memo_text(memo)),
         None => format!("paid {amount} to {payee}{}", memo_text(memo)),
     };
     let has_arrived = shard.contains(&credit.payee);
-    let place = if has_arrived { "it has arrived in the payee's shard" } else { "it has left the payer's shard" };
+    let place = if has_arrived {
+        "it has arrived in the payee's shard"
+    } else {
+        "it has left the payer's shard"
+    };
     // To the buyer who reads the receipt of an outcome, the payer would be the buyer.
     let place = if outcome.is_some() && !has_arrived { "this outcome is final" } else { place };
     let json = json!({
@@ -201,7 +248,8 @@ fn operation_report(hrp: Hrp, ran: &RanOperation) -> (Vec<String>, Value) {
         Ok(answer) => format!("answered {}", cbor_text(answer)),
         Err(kind) => format!("failed ({kind})"),
     };
-    let (mut text, mut events) = (vec![format!("verified: operation {} {what}", ran.ordinal)], Vec::new());
+    let (mut text, mut events) =
+        (vec![format!("verified: operation {} {what}", ran.ordinal)], Vec::new());
     for (object, name, value) in &ran.events {
         let object = object.to_bech32(hrp);
         text.push(format!("event {name} of {object}: {}", cbor_text(value)));
@@ -233,7 +281,10 @@ pub(super) fn forget(context: &Context, flags: &Forget) -> Result<Report, Failur
     let away = Network::forget(&context.dir, NetworkId(flags.network_id))?;
     let away = away.display().to_string();
     Ok(Report::new(
-        format!("the wallet has forgotten network {}; its data was moved to {away}", flags.network_id),
+        format!(
+            "the wallet has forgotten network {}; its data was moved to {away}",
+            flags.network_id
+        ),
         json!({ "network": flags.network_id, "moved_to": away }),
     ))
 }

@@ -22,9 +22,15 @@ use std::collections::BTreeMap;
 pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let accounts: Vec<(String, Address)> = if flags.accounts.is_empty() {
-        Keystore::open(&context.dir)?.list()?.into_iter().map(|key| (key.name.to_string(), key.address)).collect()
+        Keystore::open(&context.dir)?
+            .list()?
+            .into_iter()
+            .map(|key| (key.name.to_string(), key.address))
+            .collect()
     } else {
-        let find = |text: &String| account_of(&context.dir, network.hrp(), text).map(|address| (text.clone(), address));
+        let find = |text: &String| {
+            account_of(&context.dir, network.hrp(), text).map(|address| (text.clone(), address))
+        };
         flags.accounts.iter().map(find).collect::<Result<_, _>>()?
     };
     let (mut lines, mut values) = (Vec::new(), Vec::new());
@@ -51,7 +57,10 @@ pub(super) fn one_balance(
         Err(failure) if failure.kind == ErrorKind::UnknownAccount.word() => {
             let value = json!({ "account": label, "address": text, "balance": "0", "incoming": "0", "next_seq": "0",
                 "known": false });
-            return Ok((format!("{label}  0  (no public payment yet; see also `wallet private balance`)"), value));
+            return Ok((
+                format!("{label}  0  (no public payment yet; see also `wallet private balance`)"),
+                value,
+            ));
         }
         Err(failure) => return Err(failure),
     };
@@ -65,7 +74,9 @@ pub(super) fn one_balance(
     let payments: Vec<_> = account
         .incoming
         .iter()
-        .map(|payment| json!({ "id": payment.id, "payer": payment.payer, "amount": payment.amount }))
+        .map(
+            |payment| json!({ "id": payment.id, "payer": payment.payer, "amount": payment.amount }),
+        )
         .collect();
     let value = json!({ "account": label, "address": text, "balance": account.balance,
         "incoming": incoming.to_string(), "incoming_payments": payments, "next_seq": account.next_seq, "known": true });
@@ -76,9 +87,14 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
     let network = context.network(None)?;
     let address = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
     let text = network.show(&address);
-    let (is_newest, limit) = (flags.before.is_none(), usize::try_from(flags.limit).unwrap_or(usize::MAX));
-    let query =
-        AccountHistory { address: text.as_str().into(), before: flags.before, after: None, limit: Some(flags.limit) };
+    let (is_newest, limit) =
+        (flags.before.is_none(), usize::try_from(flags.limit).unwrap_or(usize::MAX));
+    let query = AccountHistory {
+        address: text.as_str().into(),
+        before: flags.before,
+        after: None,
+        limit: Some(flags.limit),
+    };
     let mut page = match context.remote.call::<GetAccountHistory>(&query) {
         Ok(page) => page,
         Err(failure) if failure.kind == ErrorKind::UnknownAccount.word() => {
@@ -95,21 +111,30 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
     let mut lines: Vec<String> = open
         .iter()
         .map(|Open { seq, id, amount, payee, is_certified }| {
-            let known = if *is_certified { "certified" } else { "signed here, not yet known to be certified" };
+            let known = if *is_certified {
+                "certified"
+            } else {
+                "signed here, not yet known to be certified"
+            };
             format!("-{amount} to {payee}  {known}  seq {seq}  {id}")
         })
         .collect();
     let mut descriptions = BTreeMap::new();
     lines.extend(page.entries.iter().map(|entry| {
         if entry.collected == Some(true) {
-            return format!("+{} in fees of epoch {}", entry.amount, entry.epoch.map_or(0, |epoch| epoch.0));
+            return format!(
+                "+{} in fees of epoch {}",
+                entry.amount,
+                entry.epoch.map_or(0, |epoch| epoch.0)
+            );
         }
         let (sign, side, payee) = match entry.direction {
             Direction::Out => ('-', "to", &entry.counterparty.0),
             Direction::In => ('+', "from", &text),
         };
         let call = read_call(&entry.memo.0).and_then(|(method, arguments)| {
-            let description = descriptions.entry(payee).or_insert_with(|| description_of(context, payee));
+            let description =
+                descriptions.entry(payee).or_insert_with(|| description_of(context, payee));
             Some(call_text(&description.as_ref()?.method(method)?.name, arguments))
         });
         let memo = match &entry.refusal {
@@ -128,8 +153,12 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
         lines.push("no payments".into());
     }
     match (&page.next, &page.first_epoch) {
-        (Some(next), _) => lines.push(format!("more: --before {}", smt_base::output::one_line(next))),
-        (None, Some(first)) => lines.push(format!("this node has no payments from before epoch {first}")),
+        (Some(next), _) => {
+            lines.push(format!("more: --before {}", smt_base::output::one_line(next)))
+        }
+        (None, Some(first)) => {
+            lines.push(format!("this node has no payments from before epoch {first}"))
+        }
         (None, None) => {}
     }
     let open: Vec<_> = open
@@ -174,15 +203,20 @@ fn own_payments(
     limit: usize,
 ) -> Result<Own, Failure> {
     let journal = network.journal(address);
-    // Cuts have an account's payments in order, so older ones are on this page or an earlier one, if the node keeps
-    // them.
-    let outs = page.entries.iter().filter(|entry| entry.direction == Direction::Out).map(|entry| entry.seq.0);
+    // Cuts have an account's payments in order, so older ones are on this page or an earlier one,
+    // if the node keeps them.
+    let outs = page
+        .entries
+        .iter()
+        .filter(|entry| entry.direction == Direction::Out)
+        .map(|entry| entry.seq.0);
     let older = page.next.as_ref().and(outs.max());
     let mut own = Own::default();
     for seq in journal.seqs().map_err(IntoFailure::into_failure)?.into_iter().rev() {
         let note = journal.note(seq).map_err(IntoFailure::into_failure)?;
         let is_certified = note.is_certified || note.state == State::Paid;
-        if note.state == State::Dead || (is_certified && older.is_some_and(|older| seq.0 <= older)) {
+        if note.state == State::Dead || (is_certified && older.is_some_and(|older| seq.0 <= older))
+        {
             continue;
         }
         let Some(entry) = journal.entry(seq).map_err(IntoFailure::into_failure)? else { continue };
@@ -200,8 +234,8 @@ fn own_payments(
             break;
         }
         // It was verified before it was stored.
-        let receipt =
-            Receipt::from_bytes(&receipt, MAX_RECEIPT_BYTES).map_err(|error| ProofError::from(error).into_failure())?;
+        let receipt = Receipt::from_bytes(&receipt, MAX_RECEIPT_BYTES)
+            .map_err(|error| ProofError::from(error).into_failure())?;
         let epoch = receipt.applied.iter().map(|part| part.open_epoch.0).max().unwrap_or_default();
         own.paid.push(HistoryEntry {
             id: id.into(),

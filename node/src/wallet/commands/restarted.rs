@@ -1,5 +1,5 @@
-//! Judges a receipt from before a restart: it verifies against its own network's genesis, but counts only if the restart has kept what it
-//! proves.
+//! Judges a receipt from before a restart: it verifies against its own network's genesis, but
+//! counts only if the restart has kept what it proves.
 
 use super::read_input;
 use crate::wallet::cli::VerifyReceipt;
@@ -13,23 +13,33 @@ use smt_wallet::network::read_genesis;
 /// The most bytes of a restart's report.
 const REPORT_BYTES_MAX: usize = 1 << 32;
 
-/// The earlier network that a receipt belongs to, and what its successor's genesis says about the receipt's shard.
+/// The earlier network that a receipt belongs to, and what its successor's genesis says about the
+/// receipt's shard.
 pub(super) struct Origin {
     pub(super) network: Network,
     last: LastHeader,
     report: Digest,
 }
 
-/// Finds the ancestor of `newest` that has made a receipt. Returns `None` if the receipt names no ancestor.
-pub(super) fn origin_of(receipt: &[u8], newest: &Network, flags: &VerifyReceipt) -> Result<Option<Origin>, Failure> {
+/// Finds the ancestor of `newest` that has made a receipt. Returns `None` if the receipt names no
+/// ancestor.
+pub(super) fn origin_of(
+    receipt: &[u8],
+    newest: &Network,
+    flags: &VerifyReceipt,
+) -> Result<Option<Origin>, Failure> {
     let named = match HistoryReceipt::is_one(receipt) {
-        true => HistoryReceipt::from_bytes(receipt, receipt.len()).map(|read| (read.header.network, read.header.shard)),
-        false => Receipt::from_bytes(receipt, receipt.len()).map(|read| (read.header.network, read.header.shard)),
+        true => HistoryReceipt::from_bytes(receipt, receipt.len())
+            .map(|read| (read.header.network, read.header.shard)),
+        false => Receipt::from_bytes(receipt, receipt.len())
+            .map(|read| (read.header.network, read.header.shard)),
     };
     let Ok((number, shard)) = named else { return Ok(None) };
     let ancestors = newest.genesis().ancestors();
     let Some(at) = ancestors.iter().position(|old| old.network == number) else { return Ok(None) };
-    let load = |index: usize| ancestors.get(index).map_or(Ok(newest.clone()), |old| earlier(old.genesis_hash, flags));
+    let load = |index: usize| {
+        ancestors.get(index).map_or(Ok(newest.clone()), |old| earlier(old.genesis_hash, flags))
+    };
     let (network, successor) = (load(at)?, load(at.checked_sub(1).unwrap_or(usize::MAX))?);
     let Some(old) = &successor.genesis().predecessor else { return Ok(None) };
     let last = usize::try_from(shard.index()).ok().and_then(|index| old.last_headers.get(index));
@@ -44,18 +54,30 @@ fn earlier(hash: Digest, flags: &VerifyReceipt) -> Result<Network, Failure> {
             return Ok(Network::trusted(genesis, hash));
         }
     }
-    let known = flags.choice.dir().ok().and_then(|dir| smt_wallet::network::Network::by_hash(&dir, hash).ok());
+    let known = flags
+        .choice
+        .dir()
+        .ok()
+        .and_then(|dir| smt_wallet::network::Network::by_hash(&dir, hash).ok());
     let text = format!(
-        "the receipt is from before a restart, so it needs the earlier genesis {hash}: give --old-genesis FILE"
+        "the receipt is from before a restart, so it needs the earlier genesis {hash}: give \
+         --old-genesis FILE"
     );
-    known.map(|known| Network::clone(&known)).ok_or_else(|| Failure::text(Exit::Usage, "no_genesis", text))
+    known
+        .map(|known| Network::clone(&known))
+        .ok_or_else(|| Failure::text(Exit::Usage, "no_genesis", text))
 }
 
 impl Origin {
     /// Passes the report of a verified receipt on if the restart has kept its payment or operation.
-    pub(super) fn judge(&self, mut verified: Report, flags: &VerifyReceipt) -> Result<Report, Failure> {
-        let field =
-            |name: &str| verified.json.get(name).and_then(|value| value.as_str()).unwrap_or_default().to_owned();
+    pub(super) fn judge(
+        &self,
+        mut verified: Report,
+        flags: &VerifyReceipt,
+    ) -> Result<Report, Failure> {
+        let field = |name: &str| {
+            verified.json.get(name).and_then(|value| value.as_str()).unwrap_or_default().to_owned()
+        };
         let (id, epoch) = (field("id"), field("epoch").parse().unwrap_or(u64::MAX));
         let LastHeader { epoch: last, is_forked, .. } = self.last;
         let why = if epoch <= last.0 && !is_forked {
@@ -66,27 +88,41 @@ impl Origin {
             let (kind, fate) = match is_forked {
                 true => (
                     "forked_before_restart",
-                    "its shard had forked. Only the archive of the side that went on shows whether it counts",
+                    "its shard had forked. Only the archive of the side that went on shows \
+                     whether it counts",
                 ),
                 false => ("lost_in_restart", "the restart has lost it"),
             };
-            let text = format!("the receipt is genuine, but the restart's report does not confirm {id}: {fate}");
+            let text = format!(
+                "the receipt is genuine, but the restart's report does not confirm {id}: {fate}"
+            );
             return Err(Failure::text(Exit::Failed, kind, text));
         };
-        verified.human += &format!("\nthat network has been restarted since, and this still counts, because {why}");
-        verified.json.as_object_mut().map(|fields| fields.insert("before_restart".to_owned(), true.into()));
+        verified.human += &format!(
+            "\nthat network has been restarted since, and this still counts, because {why}"
+        );
+        verified
+            .json
+            .as_object_mut()
+            .map(|fields| fields.insert("before_restart".to_owned(), true.into()));
         Ok(verified)
     }
 
     /// Whether the restart's report says that a payment was made or an operation has run.
     fn is_listed(&self, id: &String, flags: &VerifyReceipt) -> Result<bool, Failure> {
         let refused = |text: &str| Failure::text(Exit::Usage, "no_report", text);
-        let needed = "the receipt is genuine, but only the restart's report shows whether it still counts: give --report restart.json";
-        let bytes = read_input(flags.report.as_ref().ok_or_else(|| refused(needed))?, REPORT_BYTES_MAX)?;
+        let needed = "the receipt is genuine, but only the restart's report shows whether it \
+                      still counts: give --report restart.json";
+        let bytes =
+            read_input(flags.report.as_ref().ok_or_else(|| refused(needed))?, REPORT_BYTES_MAX)?;
         let is_named = smt_restart::Report::digest(&bytes) == self.report;
-        let report = serde_json::from_slice::<smt_restart::Report>(&bytes).ok().filter(|_| is_named);
-        let report = report
-            .ok_or_else(|| refused("--report is not the report that the genesis after this receipt's network names"))?;
+        let report =
+            serde_json::from_slice::<smt_restart::Report>(&bytes).ok().filter(|_| is_named);
+        let report = report.ok_or_else(|| {
+            refused(
+                "--report is not the report that the genesis after this receipt's network names",
+            )
+        })?;
         Ok(report.settled.contains(id)
             || report.operations.contains(id)
             || report.payments.iter().any(|made| made.id == *id))

@@ -51,8 +51,8 @@ fn append_record(log: &mut Vec<u8>, record: &[u8]) {
     }
 }
 
-/// Ten commits of two writes each, to a store opened at 100. `synced(i)`: the synced sequence number in the mark of
-/// commit i.
+/// Ten commits of two writes each, to a store opened at 100. `synced(i)`: the synced sequence
+/// number in the mark of commit i.
 fn log(padding: usize, synced: impl Fn(u64) -> u64) -> (Vec<u8>, Vec<usize>) {
     let (mut bytes, mut offsets) = (Vec::new(), Vec::new());
     for i in 0..10 {
@@ -187,7 +187,11 @@ fn a_gap_between_two_logs_is_noticed() {
         for kept in 0..8 {
             // The disk has lost the end of the first file, exactly between two records.
             let cut = &first[..offsets[kept]];
-            assert_eq!(is_lost(&[cut, second]), (kept as u64) < synced, "{kept} commits left, {synced} synced");
+            assert_eq!(
+                is_lost(&[cut, second]),
+                (kept as u64) < synced,
+                "{kept} commits left, {synced} synced"
+            );
         }
         // Data in table files need not be in a log.
         assert!(!is_lost_behind(116, &[&first[..offsets[2]], second]));

@@ -1,4 +1,5 @@
-//! Runs a process on a disk that loses everything unsynced. `dropsync.c` describes exactly what it keeps.
+//! Runs a process on a disk that loses everything unsynced. `dropsync.c` describes exactly what it
+//! keeps.
 
 use crate::support::preload;
 use std::fs;
@@ -12,7 +13,8 @@ pub(crate) fn library() -> &'static Path {
     LIBRARY.get_or_init(|| preload::compile("dropsync"))
 }
 
-/// A disk for one directory, of which `command`s see every write and of which a power loss leaves only what was synced.
+/// A disk for one directory, of which `command`s see every write and of which a power loss leaves
+/// only what was synced.
 pub(crate) struct Disk {
     home: tempfile::TempDir,
 }
@@ -35,7 +37,8 @@ impl Disk {
         self.home.path().join("fail")
     }
 
-    /// Makes `command` run on this disk. Call it anew for each process, since what is on the disk at its start counts as synced.
+    /// Makes `command` run on this disk. Call it anew for each process, since what is on the disk
+    /// at its start counts as synced.
     pub(crate) fn attach(&self, command: &mut Command) {
         let shadow = self.shadow();
         fs::remove_dir_all(&shadow).ok();
@@ -49,7 +52,8 @@ impl Disk {
 
     /// The power fails: the directory is replaced by what was synced. The process must have ended.
     pub(crate) fn lose_power(&self) {
-        // Killed while the layer still noted what is on the disk: the program had not begun, and nothing has changed.
+        // Killed while the layer still noted what is on the disk: the program had not begun, and
+        // nothing has changed.
         if !self.shadow().join("1.dir").exists() {
             return;
         }
@@ -68,7 +72,8 @@ fn restore(shadow: &Path, number: &str, to: &Path) {
     let names = fs::read_to_string(shadow.join(format!("{number}.dir"))).unwrap_or_default();
     for line in names.lines() {
         let mut parts = line.splitn(3, ' ');
-        let (Some(kind), Some(number), Some(name)) = (parts.next(), parts.next(), parts.next()) else {
+        let (Some(kind), Some(number), Some(name)) = (parts.next(), parts.next(), parts.next())
+        else {
             panic!("shadow line {line:?}");
         };
         if kind == "d" {

@@ -1,4 +1,5 @@
-//! Networks of processes. Unless a test starts them with the address book, one replica is the bootnode of the others.
+//! Networks of processes. Unless a test starts them with the address book, one replica is the
+//! bootnode of the others.
 
 use crate::support::net::{Endpoint, LONG, Net, PROGRAM, Person, Process, reserve_ports, smt};
 use smt_api::schema::WaitFor;
@@ -39,7 +40,8 @@ impl Deref for Home {
 impl Home {
     /// Without files yet.
     pub fn empty(shards: &str, replicas: u8) -> Home {
-        let files = smt_harness::Home { program: PROGRAM.into(), dir: tempfile::tempdir().unwrap() };
+        let files =
+            smt_harness::Home { program: PROGRAM.into(), dir: tempfile::tempdir().unwrap() };
         Home { files, shards: shards.parse().unwrap(), replicas, permitted: Mutex::default() }
     }
 
@@ -55,7 +57,8 @@ impl Home {
     /// With so many replicas a shard, and more flags of `smt-node genesis`.
     pub fn made(shards: &str, replicas: u8, seed: u64, epoch_ms: u32, more: &str) -> Home {
         let home = Home::empty(shards, replicas);
-        let flags = format!("--seed {seed} --epoch-ms {epoch_ms} --accounts 50 --balance {BALANCE} {more}");
+        let flags =
+            format!("--seed {seed} --epoch-ms {epoch_ms} --accounts 50 --balance {BALANCE} {more}");
         assert!(output(&mut home.genesis(&flags)).unwrap().contains("INSECURE"));
         home
     }
@@ -64,25 +67,33 @@ impl Home {
     pub fn genesis(&self, flags: &str) -> Command {
         let Home { files, shards, replicas, .. } = self;
         let port = reserve_ports(2 * shards * u16::from(*replicas));
-        files.genesis(&format!("--shards {shards} --replicas {replicas} --base-port {port} {flags}"))
+        files
+            .genesis(&format!("--shards {shards} --replicas {replicas} --base-port {port} {flags}"))
     }
 
-    /// Writes the files of three operators, and a description of a network of value that ends with `more`. Returns the command that
-    /// builds it.
+    /// Writes the files of three operators, and a description of a network of value that ends with
+    /// `more`. Returns the command that builds it.
     pub fn describe(&self, more: &str) -> Command {
         let Home { shards, replicas, .. } = *self;
         let seats = shards * u16::from(replicas) / 3;
-        for name in ["ada", "bob", "eve"].into_iter().filter(|name| !self.path(&format!("{name}.operator")).exists()) {
-            let line =
-                format!("genesis operator {name} --address 127.0.0.1:{} --seats {seats}", reserve_ports(2 * seats));
+        for name in ["ada", "bob", "eve"]
+            .into_iter()
+            .filter(|name| !self.path(&format!("{name}.operator")).exists())
+        {
+            let line = format!(
+                "genesis operator {name} --address 127.0.0.1:{} --seats {seats}",
+                reserve_ports(2 * seats)
+            );
             output(self.command(&line).current_dir(&self.dir)).unwrap();
         }
-        let collector = |shard| load_account(SEED, shard, 1_000).public().address().to_bech32(Hrp::Main);
+        let collector =
+            |shard| load_account(SEED, shard, 1_000).public().address().to_bech32(Hrp::Main);
         let level = smt_genesis::Shape::new(shards, replicas, 0, 1_000).level();
         let collectors: Vec<String> = ShardAddress::all(level).map(collector).collect();
         let text = format!(
-            "name = \"net\"\nkind = \"value\"\nshards = {shards}\nreplicas = {replicas}\nfee_accounts = {collectors:?}\n\
-             operators = [\"ada.operator\", \"bob.operator\", \"eve.operator\"]\n{more}"
+            "name = \"net\"\nkind = \"value\"\nshards = {shards}\nreplicas = \
+             {replicas}\nfee_accounts = {collectors:?}\noperators = [\"ada.operator\", \
+             \"bob.operator\", \"eve.operator\"]\n{more}"
         );
         fs::write(self.path("net.toml"), text).unwrap();
         let mut build = self.command("genesis build net.toml --out net");
@@ -90,12 +101,14 @@ impl Home {
         build
     }
 
-    /// Builds such a network, and names the key files after their seats, like those of a development network.
+    /// Builds such a network, and names the key files after their seats, like those of a
+    /// development network.
     pub fn found(&self, more: &str) {
         self.found_with(self.describe(more));
     }
 
-    /// The same with the command of [`Home::describe`], for a test that changes the description first.
+    /// The same with the command of [`Home::describe`], for a test that changes the description
+    /// first.
     pub fn found_with(&self, mut build: Command) {
         output(&mut build).unwrap();
         fs::create_dir(self.path("net/keys")).unwrap();
@@ -108,7 +121,8 @@ impl Home {
         smt_genesis::Shape::new(self.shards, self.replicas, 0, 1_000).nodes()
     }
 
-    /// Permits a replica's first start. Like a careful operator, it never does so a second time, even if the store is gone.
+    /// Permits a replica's first start. Like a careful operator, it never does so a second time,
+    /// even if the store is gone.
     pub fn permit_once(&self, node: NodeId) {
         let is_first = self.permitted.lock().unwrap().insert(node);
         if is_first {
@@ -126,8 +140,10 @@ impl Home {
     pub fn run(&self, node: NodeId, bootnodes: &[&str]) -> Command {
         self.permit_once(node);
         let port = reserve_ports(2);
-        let mut command =
-            self.replica(node, &format!("--rpc 127.0.0.1:{port} --listen /ip4/127.0.0.1/tcp/{}", port + 1));
+        let mut command = self.replica(
+            node,
+            &format!("--rpc 127.0.0.1:{port} --listen /ip4/127.0.0.1/tcp/{}", port + 1),
+        );
         command.args(bootnodes.iter().flat_map(|bootnode| ["--bootnode", bootnode]));
         command
     }
@@ -158,8 +174,10 @@ impl Drop for Running {
     /// What a network that hangs says of itself, one replica after another; each ends after that.
     fn drop(&mut self) {
         if std::thread::panicking() {
-            let said = probe::get(&self.rpc, "/metrics").map_or_else(|error| error.to_string(), |(_, text)| text);
-            let telling = said.lines().filter(|line| line.starts_with("smt_") && !line.ends_with(" 0.0"));
+            let said = probe::get(&self.rpc, "/metrics")
+                .map_or_else(|error| error.to_string(), |(_, text)| text);
+            let telling =
+                said.lines().filter(|line| line.starts_with("smt_") && !line.ends_with(" 0.0"));
             eprintln!("metrics of {}:\n{}", self.peer, telling.collect::<Vec<_>>().join("\n"));
         }
     }
@@ -181,10 +199,15 @@ impl Network {
     }
 
     /// The same with some of the replicas.
-    pub fn among(home: &Home, runs: impl Fn(&NodeId) -> bool, prepare: impl Fn(NodeId, &mut Command)) -> Network {
+    pub fn among(
+        home: &Home,
+        runs: impl Fn(&NodeId) -> bool,
+        prepare: impl Fn(NodeId, &mut Command),
+    ) -> Network {
         let mut running: BTreeMap<NodeId, Running> = BTreeMap::new();
         for node in home.nodes().into_iter().filter(runs) {
-            let bootnode: Vec<&str> = running.values().take(1).map(|first| first.peer.as_str()).collect();
+            let bootnode: Vec<&str> =
+                running.values().take(1).map(|first| first.peer.as_str()).collect();
             let mut command = home.run(node, &bootnode);
             prepare(node, &mut command);
             running.insert(node, Running::start(command));
@@ -194,14 +217,28 @@ impl Network {
 
     /// All replicas, each with the command that `run` returns.
     pub fn of(home: &Home, run: impl Fn(NodeId) -> Command) -> Network {
-        Network { running: home.nodes().into_iter().map(|node| (node, Running::start(run(node)))).collect() }
+        Network {
+            running: home
+                .nodes()
+                .into_iter()
+                .map(|node| (node, Running::start(run(node))))
+                .collect(),
+        }
     }
 
     /// Starts a follower of a shard, and waits until it is ready; `prepare` may change its command.
-    pub fn follower(&self, home: &Home, shard: ShardAddress, prepare: impl Fn(&mut Command)) -> (Running, Endpoint) {
-        let (node, bootnode) = (NodeId::follower(shard), &self.running.values().next().unwrap().peer);
-        let mut command =
-            home.node(node, &format!("--follow {shard} --rpc 127.0.0.1:0 --listen {HERE} --bootnode {bootnode}"));
+    pub fn follower(
+        &self,
+        home: &Home,
+        shard: ShardAddress,
+        prepare: impl Fn(&mut Command),
+    ) -> (Running, Endpoint) {
+        let (node, bootnode) =
+            (NodeId::follower(shard), &self.running.values().next().unwrap().peer);
+        let mut command = home.node(
+            node,
+            &format!("--follow {shard} --rpc 127.0.0.1:0 --listen {HERE} --bootnode {bootnode}"),
+        );
         prepare(&mut command);
         let running = Running::start(command);
         probe::wait_ready(&running.rpc, LONG).unwrap();
@@ -210,13 +247,17 @@ impl Network {
     }
 
     pub fn endpoints(&self) -> Vec<Endpoint> {
-        self.running.iter().map(|(node, running)| Endpoint::new(*node, running.rpc.clone())).collect()
+        self.running
+            .iter()
+            .map(|(node, running)| Endpoint::new(*node, running.rpc.clone()))
+            .collect()
     }
 
     /// As its clients see it now.
     pub fn net(&self) -> Net {
         let level = self.running.keys().next().unwrap().shard.level();
-        let people = ShardAddress::all(level).flat_map(|shard| (0..4).map(move |i| load_account(SEED, shard, i)));
+        let people = ShardAddress::all(level)
+            .flat_map(|shard| (0..4).map(move |i| load_account(SEED, shard, i)));
         let net = Net::attach(self.endpoints(), people.collect(), BALANCE);
         net.wait_ready();
         net

@@ -1,7 +1,9 @@
 //! Clients that pay all the time and remember the answers across crashes of the network.
 
 use super::dropsync::Disk;
-use super::net::{ATTEMPT_MS, Endpoint, LONG, Net, Person, Process, Rng, eventually, is_final, wire};
+use super::net::{
+    ATTEMPT_MS, Endpoint, LONG, Net, Person, Process, Rng, eventually, is_final, wire,
+};
 use smt_api::schema::WaitFor;
 use smt_harness::Signal;
 use smt_types::{PaymentId, Seq, SignedPayment};
@@ -51,7 +53,8 @@ impl Payer {
             let Some(receipt) = &sent.receipt else { continue };
             let id = sent.id();
             let entry = &net.endpoints[rng.below(net.endpoints.len())];
-            let what = format!("payment {id}, reported final before the crash, final at {}", entry.node);
+            let what =
+                format!("payment {id}, reported final before the crash, final at {}", entry.node);
             eventually(&what, LONG, || match entry.transaction(id) {
                 Ok(found) if is_final(found.stage) => Ok(()),
                 Ok(found) => Err(format!("stage {:?}", found.stage)),
@@ -61,11 +64,13 @@ impl Payer {
         }
         // At least what is final, and of what was sent, no more than all.
         let entry = &net.endpoints[rng.below(net.endpoints.len())];
-        let next = eventually("the payer's account", LONG, || entry.account(&self.person)).next_seq.0;
+        let next =
+            eventually("the payer's account", LONG, || entry.account(&self.person)).next_seq.0;
         let first_open = self.open().next().unwrap_or(self.sent.len()) as u64;
         assert!(
             (first_open..=self.sent.len() as u64).contains(&next),
-            "next seq of {} is {next} at {}: {first_open} payments in a row are final, {} were sent",
+            "next seq of {} is {next} at {}: {first_open} payments in a row are final, {} were \
+             sent",
             self.person.text(),
             entry.node,
             self.sent.len()
@@ -73,8 +78,8 @@ impl Payer {
     }
 }
 
-/// Sends everything open of a payer once more, in seq order, and notes what became final. Answers how many did, or the
-/// first answer that no honest network gives.
+/// Sends everything open of a payer once more, in seq order, and notes what became final. Answers
+/// how many did, or the first answer that no honest network gives.
 fn send_open(net: &Net, payer: &mut Payer, entry: &Endpoint) -> Result<usize, String> {
     let open: Vec<usize> = payer.open().collect();
     if open.is_empty() {
@@ -92,7 +97,8 @@ fn send_open(net: &Net, payer: &mut Payer, entry: &Endpoint) -> Result<usize, St
         match (outcome.result, outcome.error) {
             (Some(submitted), _) => {
                 if submitted.receipt.is_none() && is_final(submitted.stage) {
-                    // It is in a cut; the signatures of its receipt may be with another replica of the shard.
+                    // It is in a cut; the signatures of its receipt may be with another replica of
+                    // the shard.
                     let elsewhere = net
                         .of(payer.person.shard)
                         .filter_map(|other| Some((other.node, other.receipt(sent.id()).ok()?)))
@@ -132,7 +138,11 @@ pub struct Load {
 
 impl Load {
     pub fn new(net: &Net, rng: Rng) -> Load {
-        let payers = net.people.iter().map(|person| Payer { person: person.clone(), sent: Vec::new() }).collect();
+        let payers = net
+            .people
+            .iter()
+            .map(|person| Payer { person: person.clone(), sent: Vec::new() })
+            .collect();
         Load { payers, start_balance: net.start_balance, rng }
     }
 
@@ -146,7 +156,13 @@ impl Load {
     }
 
     /// The same, and afterwards until `finals_min` payments are final.
-    pub fn run_to<T>(&mut self, net: &Net, threads: usize, finals_min: usize, meanwhile: impl FnOnce() -> T) -> T {
+    pub fn run_to<T>(
+        &mut self,
+        net: &Net,
+        threads: usize,
+        finals_min: usize,
+        meanwhile: impl FnOnce() -> T,
+    ) -> T {
         let (stop, finals) = (&AtomicBool::new(false), &AtomicUsize::new(self.finals()));
         let payees: Vec<Person> = self.payers.iter().map(|payer| payer.person.clone()).collect();
         let share = self.payers.len().div_ceil(threads);
@@ -188,15 +204,20 @@ impl Load {
             // The clients must stop after a failure too.
             let outcome = catch_unwind(AssertUnwindSafe(|| {
                 let outcome = meanwhile();
-                eventually(&format!("{finals_min} final payments"), LONG, || match finals.load(Ordering::Relaxed) {
-                    count if count >= finals_min => Ok(()),
-                    count => Err(count),
+                eventually(&format!("{finals_min} final payments"), LONG, || {
+                    match finals.load(Ordering::Relaxed) {
+                        count if count >= finals_min => Ok(()),
+                        count => Err(count),
+                    }
                 });
                 outcome
             }));
             stop.store(true, Ordering::Release);
             for worker in workers {
-                worker.join().expect("a client thread ends").unwrap_or_else(|error| panic!("{error}"));
+                worker
+                    .join()
+                    .expect("a client thread ends")
+                    .unwrap_or_else(|error| panic!("{error}"));
             }
             outcome.unwrap_or_else(|panic| resume_unwind(panic))
         })
@@ -217,8 +238,9 @@ impl Load {
         model
     }
 
-    /// Nothing that a client was told is forgotten: every final payment is known as final at any endpoint, its receipt
-    /// still verifies, no payer's next seq lies below its finals. Looks at the `newest` payments of each payer.
+    /// Nothing that a client was told is forgotten: every final payment is known as final at any
+    /// endpoint, its receipt still verifies, no payer's next seq lies below its finals. Looks at
+    /// the `newest` payments of each payer.
     pub fn check_kept(&mut self, net: &Net, newest: usize) {
         let share = self.payers.len().div_ceil(4);
         std::thread::scope(|scope| {
@@ -239,22 +261,29 @@ impl Load {
                 scope.spawn(move || {
                     for payer in payers {
                         let mut entry = turn;
-                        eventually(&format!("all payments of {} final", payer.person.text()), LONG, || {
-                            entry += 1;
-                            let at = &net.endpoints[entry % net.endpoints.len()];
-                            send_open(net, payer, at).unwrap_or_else(|error| panic!("{error}"));
-                            match payer.open().next() {
-                                None => Ok(()),
-                                Some(place) => Err(format!("seq {:?} is open", Seq(place as u64))),
-                            }
-                        });
+                        eventually(
+                            &format!("all payments of {} final", payer.person.text()),
+                            LONG,
+                            || {
+                                entry += 1;
+                                let at = &net.endpoints[entry % net.endpoints.len()];
+                                send_open(net, payer, at).unwrap_or_else(|error| panic!("{error}"));
+                                match payer.open().next() {
+                                    None => Ok(()),
+                                    Some(place) => {
+                                        Err(format!("seq {:?} is open", Seq(place as u64)))
+                                    }
+                                }
+                            },
+                        );
                     }
                 });
             }
         });
     }
 
-    /// Everything sent is final: balances become those of the model, nothing stays in flight, replicas agree.
+    /// Everything sent is final: balances become those of the model, nothing stays in flight,
+    /// replicas agree.
     pub fn check_settled(&mut self, net: &Net) {
         let model = self.model();
         for payer in &self.payers {
@@ -276,14 +305,26 @@ impl Load {
 
 /// How many crashes a test makes: as many as usual, or `SMT_TEST_CRASHES`.
 pub fn crashes(usual: usize) -> usize {
-    std::env::var("SMT_TEST_CRASHES").map_or(usual, |text| text.parse().expect("SMT_TEST_CRASHES is a number"))
+    std::env::var("SMT_TEST_CRASHES")
+        .map_or(usual, |text| text.parse().expect("SMT_TEST_CRASHES is a number"))
 }
 
-/// Start, pay, kill -9 at a drawn moment; again and again on one state directory; each time everything is checked.
-/// A `disk` also loses power at each kill; without one, what was written is there, synced or not.
-pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_ms: usize, disk: Option<&Disk>) {
-    let start =
-        || Process::on(state, &["--epoch-ms", "250"], |command| disk.iter().for_each(|disk| disk.attach(command)));
+/// Start, pay, kill -9 at a drawn moment; again and again on one state directory; each time
+/// everything is checked. A `disk` also loses power at each kill; without one, what was written is
+/// there, synced or not.
+pub fn crash_cycles(
+    name: &str,
+    state: &Path,
+    cycles: usize,
+    mut rng: Rng,
+    load_ms: usize,
+    disk: Option<&Disk>,
+) {
+    let start = || {
+        Process::on(state, &["--epoch-ms", "250"], |command| {
+            disk.iter().for_each(|disk| disk.attach(command))
+        })
+    };
     let lose_power = || disk.iter().for_each(|disk| disk.lose_power());
     let mut load: Option<Load> = None;
     for cycle in 0.. {
@@ -323,7 +364,9 @@ pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_
         lose_power();
         let open: usize = load.payers.iter().map(|payer| payer.sent.len() - payer.finals()).sum();
         println!(
-            "{name}: cycle {cycle}: up after {} ms, {checked} final payments were there, all settled {} ms after the start, killed after {} ms of load; final so far {}, without an answer {open}",
+            "{name}: cycle {cycle}: up after {} ms, {checked} final payments were there, all \
+             settled {} ms after the start, killed after {} ms of load; final so far {}, without \
+             an answer {open}",
             up.as_millis(),
             settled.as_millis(),
             moment.as_millis(),
@@ -336,7 +379,8 @@ pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_
     net.wait_ready();
     let load = load.as_mut().expect("there was a cycle");
     load.check_all(&net);
-    let evidence: usize = net.endpoints.iter().map(|endpoint| endpoint.accused().unwrap().len()).sum();
+    let evidence: usize =
+        net.endpoints.iter().map(|endpoint| endpoint.accused().unwrap().len()).sum();
     assert_eq!(evidence, 0, "a crash makes no honest replica look dishonest");
     process.stop(Signal::INT);
     println!("{name}: {} payments, all final, all credited", load.finals());

@@ -1,17 +1,18 @@
-//! Development networks under test, in this process or started with the binary, and seen through their endpoints.
+//! Development networks under test, in this process or started with the binary, and seen through
+//! their endpoints.
 
 use serde_json::Value;
 use smt_api::client::{Client, ClientError};
 use smt_api::config::RpcConfig;
 use smt_api::methods::{
-    CallFaucet, GetAccount, GetEvidence, GetGlobalCut, GetNodeInfo, GetReceipt, GetSnapshot, GetTransaction,
-    ReadObject as CallGetter, SubmitOperation as CallObject, SubmitTransaction as Submit,
-    SubmitTransactions as SubmitAll,
+    CallFaucet, GetAccount, GetEvidence, GetGlobalCut, GetNodeInfo, GetReceipt, GetSnapshot,
+    GetTransaction, ReadObject as CallGetter, SubmitOperation as CallObject,
+    SubmitTransaction as Submit, SubmitTransactions as SubmitAll,
 };
 use smt_api::schema::{
-    Account, ByAddress, ById, Empty, Faucet, GlobalCut, GlobalCutQuery, NodeInfo, OperationResult, ReadMode,
-    ReadObject, ReceiptReply, Snapshot, SnapshotQuery, Stage, SubmitOperation, SubmitOutcome, SubmitTransaction,
-    SubmitTransactions, Submitted, Transaction, WaitFor,
+    Account, ByAddress, ById, Empty, Faucet, GlobalCut, GlobalCutQuery, NodeInfo, OperationResult,
+    ReadMode, ReadObject, ReceiptReply, Snapshot, SnapshotQuery, Stage, SubmitOperation,
+    SubmitOutcome, SubmitTransaction, SubmitTransactions, Submitted, Transaction, WaitFor,
 };
 use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_genesis::Shape;
@@ -25,8 +26,9 @@ use smt_types::hierarchy::global_root;
 use smt_types::message::NodeId;
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES, Receipt};
 use smt_types::{
-    Address, Amount, Bounded, Canonical, Committee, Genesis, NetworkId, Operation, Payment, PaymentId, RealChecker,
-    ReplicaIndex, Seq, ShardAddress, SignedOperation, SignedPayment, SnapshotHeader,
+    Address, Amount, Bounded, Canonical, Committee, Genesis, NetworkId, Operation, Payment,
+    PaymentId, RealChecker, ReplicaIndex, Seq, ShardAddress, SignedOperation, SignedPayment,
+    SnapshotHeader,
 };
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -38,7 +40,8 @@ use std::process::{Command, ExitStatus, Output};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// The limit against hangs, for anything that a healthy network does in a moment. A test that passes never waits so long.
+/// The limit against hangs, for anything that a healthy network does in a moment. A test that
+/// passes never waits so long.
 pub const LONG: Duration = Duration::from_secs(120);
 
 /// The same for a call that is not repeated. It is the longest wait that a node accepts.
@@ -72,7 +75,11 @@ pub fn copy(from: &Path, to: &Path) {
 
 /// Standard output and standard error.
 pub fn text(output: &Output) -> String {
-    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
+    format!(
+        "{}{}",
+        String::from_utf8_lossy(&output.stdout),
+        String::from_utf8_lossy(&output.stderr)
+    )
 }
 
 pub fn run(arguments: &[&str]) -> Output {
@@ -84,7 +91,8 @@ pub fn reserve_ports(count: u16) -> u16 {
     ports::reserve(count).unwrap()
 }
 
-/// One network at a time under `cargo test`, so that the tests do not overload the machine. A failed test must not fail the others.
+/// One network at a time under `cargo test`, so that the tests do not overload the machine. A
+/// failed test must not fail the others.
 pub fn turn() -> MutexGuard<'static, ()> {
     static TURN: Mutex<()> = Mutex::new(());
     TURN.lock().unwrap_or_else(PoisonError::into_inner)
@@ -92,13 +100,18 @@ pub fn turn() -> MutexGuard<'static, ()> {
 
 /// Looks until there is an answer; fails with what was seen last.
 #[track_caller]
-pub fn eventually<T, E: Display>(what: &str, limit: Duration, look: impl FnMut() -> Result<T, E>) -> T {
+pub fn eventually<T, E: Display>(
+    what: &str,
+    limit: Duration,
+    look: impl FnMut() -> Result<T, E>,
+) -> T {
     smt_harness::eventually(what, limit, look).unwrap()
 }
 
 /// A seed for everything random in a test: fixed, or `SMT_TEST_SEED`; printed.
 pub fn seed(test: &str, usual: u64) -> u64 {
-    let seed = std::env::var("SMT_TEST_SEED").map_or(usual, |text| text.parse().expect("SMT_TEST_SEED is a number"));
+    let seed = std::env::var("SMT_TEST_SEED")
+        .map_or(usual, |text| text.parse().expect("SMT_TEST_SEED is a number"));
     println!("{test}: seed {seed} (SMT_TEST_SEED={seed} repeats it)");
     seed
 }
@@ -213,16 +226,24 @@ impl Caller {
     }
 
     /// Calls a method; sends the same bytes until they are answered.
-    pub fn call(&mut self, endpoint: &Endpoint, method: &str, arguments: &impl serde::Serialize) -> (Value, u64) {
+    pub fn call(
+        &mut self,
+        endpoint: &Endpoint,
+        method: &str,
+        arguments: &impl serde::Serialize,
+    ) -> (Value, u64) {
         let (signed, arguments) = (self.sign(method, arguments), serde_json::json!(arguments));
         self.seq += 1;
-        let done =
-            eventually(&format!("{method} {arguments} of seq {}", signed.operation.seq), LONG, || {
-                match endpoint.operate_within(&signed, ATTEMPT_MS) {
-                    Err(error) if !error.retryable() => panic!("{}: {method} {arguments}: {error}", endpoint.node),
-                    answer => answer,
+        let done = eventually(
+            &format!("{method} {arguments} of seq {}", signed.operation.seq),
+            LONG,
+            || match endpoint.operate_within(&signed, ATTEMPT_MS) {
+                Err(error) if !error.retryable() => {
+                    panic!("{}: {method} {arguments}: {error}", endpoint.node)
                 }
-            });
+                answer => answer,
+            },
+        );
         (from_cbor(&done.answer), done.ordinal.0)
     }
 }
@@ -239,12 +260,22 @@ impl Endpoint {
         Endpoint { node, client: Client::new(url) }
     }
 
-    pub fn submit(&self, signed: &SignedPayment, wait: WaitFor, timeout_ms: u32) -> Result<Submitted, ClientError> {
-        let params = SubmitTransaction { payment: wire(signed), wait: Some(wait), timeout_ms: Some(timeout_ms) };
+    pub fn submit(
+        &self,
+        signed: &SignedPayment,
+        wait: WaitFor,
+        timeout_ms: u32,
+    ) -> Result<Submitted, ClientError> {
+        let params = SubmitTransaction {
+            payment: wire(signed),
+            wait: Some(wait),
+            timeout_ms: Some(timeout_ms),
+        };
         self.client.call::<Submit>(&params)
     }
 
-    /// Sends the same bytes until they are final, as a wallet does; an answer that is not retryable fails the test.
+    /// Sends the same bytes until they are final, as a wallet does; an answer that is not retryable
+    /// fails the test.
     pub fn pay(&self, signed: &SignedPayment, wait: WaitFor) -> Submitted {
         eventually(&format!("payment {} at {wait:?}", signed.payment.id()), LONG, || {
             match self.submit(signed, wait, ATTEMPT_MS) {
@@ -263,23 +294,37 @@ impl Endpoint {
         wait: WaitFor,
         timeout_ms: u32,
     ) -> Result<Vec<SubmitOutcome>, ClientError> {
-        let params = SubmitTransactions { payments, wait: Some(wait), timeout_ms: Some(timeout_ms) };
+        let params =
+            SubmitTransactions { payments, wait: Some(wait), timeout_ms: Some(timeout_ms) };
         self.client.call::<SubmitAll>(&params).map(|reply| reply.outcomes)
     }
 
     /// Asks the faucet, which must pay.
     pub fn faucet(&self, person: &Person, amount: Option<u64>) -> Submitted {
-        let wish =
-            Faucet { address: person.text(), amount: amount.map(Decimal), wait: None, timeout_ms: Some(LONG_MS) };
-        self.client.call::<CallFaucet>(&wish).unwrap_or_else(|error| panic!("faucet of {}: {error}", self.node))
+        let wish = Faucet {
+            address: person.text(),
+            amount: amount.map(Decimal),
+            wait: None,
+            timeout_ms: Some(LONG_MS),
+        };
+        self.client
+            .call::<CallFaucet>(&wish)
+            .unwrap_or_else(|error| panic!("faucet of {}: {error}", self.node))
     }
 
     pub fn operate(&self, signed: &SignedOperation) -> Result<OperationResult, ClientError> {
         self.operate_within(signed, LONG_MS)
     }
 
-    fn operate_within(&self, signed: &SignedOperation, timeout_ms: u32) -> Result<OperationResult, ClientError> {
-        let params = SubmitOperation { operation: HexBytes(signed.to_bytes()), timeout_ms: Some(timeout_ms) };
+    fn operate_within(
+        &self,
+        signed: &SignedOperation,
+        timeout_ms: u32,
+    ) -> Result<OperationResult, ClientError> {
+        let params = SubmitOperation {
+            operation: HexBytes(signed.to_bytes()),
+            timeout_ms: Some(timeout_ms),
+        };
         self.client.call::<CallObject>(&params)
     }
 
@@ -298,7 +343,13 @@ impl Endpoint {
 
     /// The replicas that it has evidence against, once for each record.
     pub fn accused(&self) -> Result<Vec<u8>, ClientError> {
-        Ok(self.client.call::<GetEvidence>(&Empty {})?.records.iter().map(|record| record.replica).collect())
+        Ok(self
+            .client
+            .call::<GetEvidence>(&Empty {})?
+            .records
+            .iter()
+            .map(|record| record.replica)
+            .collect())
     }
 
     pub fn info(&self) -> Result<NodeInfo, ClientError> {
@@ -318,19 +369,31 @@ impl Endpoint {
     }
 
     pub fn receipt(&self, id: PaymentId) -> Result<Vec<u8>, ClientError> {
-        self.client.call::<GetReceipt>(&ById { id: id.into() }).map(|ReceiptReply { receipt, .. }| receipt.0)
+        self.client
+            .call::<GetReceipt>(&ById { id: id.into() })
+            .map(|ReceiptReply { receipt, .. }| receipt.0)
     }
 
-    pub fn snapshot(&self, shard: ShardAddress, epoch: Option<u64>) -> Result<Snapshot, ClientError> {
-        self.client.call::<GetSnapshot>(&SnapshotQuery { shard: shard.into(), epoch: epoch.map(Decimal), round: None })
+    pub fn snapshot(
+        &self,
+        shard: ShardAddress,
+        epoch: Option<u64>,
+    ) -> Result<Snapshot, ClientError> {
+        self.client.call::<GetSnapshot>(&SnapshotQuery {
+            shard: shard.into(),
+            epoch: epoch.map(Decimal),
+            round: None,
+        })
     }
 
     /// The newest global cut, or that of a round.
     pub fn cut(&self, round: Option<u64>) -> Result<GlobalCut, ClientError> {
-        self.client.call::<GetGlobalCut>(&GlobalCutQuery { round: round.map(Decimal), triangle: None })
+        self.client
+            .call::<GetGlobalCut>(&GlobalCutQuery { round: round.map(Decimal), triangle: None })
     }
 
-    /// Waits until its shard has decided this epoch. The limit against hangs applies to each epoch on the way.
+    /// Waits until its shard has decided this epoch. The limit against hangs applies to each epoch
+    /// on the way.
     pub fn wait_epoch(&self, epoch: u64) {
         let mut next = 0;
         while next <= epoch {
@@ -349,10 +412,16 @@ impl Endpoint {
 
     /// Waits until an account's balance and next seq are these.
     pub fn expect_account(&self, person: &Person, balance: u64, next_seq: u64) {
-        let what = format!("{} at {} with balance {balance}, next seq {next_seq}", person.text(), self.node);
+        let what = format!(
+            "{} at {} with balance {balance}, next seq {next_seq}",
+            person.text(),
+            self.node
+        );
         eventually(&what, LONG, || match self.account(person) {
             Ok(account) if (account.balance.0, account.next_seq.0) == (balance, next_seq) => Ok(()),
-            Ok(account) => Err(format!("balance {}, next seq {}", account.balance, account.next_seq)),
+            Ok(account) => {
+                Err(format!("balance {}, next seq {}", account.balance, account.next_seq))
+            }
             Err(error) => Err(error.to_string()),
         });
     }
@@ -373,7 +442,8 @@ pub struct Net {
 }
 
 impl Net {
-    /// Everything but the endpoints and people comes from the genesis file, as a careful client would have it.
+    /// Everything but the endpoints and people comes from the genesis file, as a careful client
+    /// would have it.
     pub fn attach(endpoints: Vec<Endpoint>, people: Vec<SecretKey>, start_balance: u64) -> Net {
         let first = endpoints.first().expect("a network has endpoints");
         let reply = first.client.genesis().expect("the first endpoint has the genesis");
@@ -396,7 +466,10 @@ impl Net {
     }
 
     pub fn at(&self, node: NodeId) -> &Endpoint {
-        self.endpoints.iter().find(|endpoint| endpoint.node == node).expect("the node is part of the network")
+        self.endpoints
+            .iter()
+            .find(|endpoint| endpoint.node == node)
+            .expect("the node is part of the network")
     }
 
     pub fn of(&self, shard: ShardAddress) -> impl Iterator<Item = &Endpoint> {
@@ -418,14 +491,19 @@ impl Net {
     }
 
     pub fn sign(&self, payer: &Person, seq: u64, payee: &Person, amount: u64) -> SignedPayment {
-        Payment::new(self.network, payer.key.public(), Seq(seq), payee.address, Amount(amount)).sign(&payer.key)
+        Payment::new(self.network, payer.key.public(), Seq(seq), payee.address, Amount(amount))
+            .sign(&payer.key)
     }
 
     /// Checks a receipt offline.
     pub fn verify(&self, receipt: &[u8]) -> Result<FinalPayment, String> {
-        let receipt = Receipt::from_bytes(receipt, MAX_RECEIPT_BYTES).map_err(|error| error.to_string())?;
-        let committee = self.committees.iter().find(|committee| committee.shard() == receipt.header.shard);
-        receipt.verify(committee.ok_or("no such shard")?, &RealChecker).map_err(|error| error.to_string())
+        let receipt =
+            Receipt::from_bytes(receipt, MAX_RECEIPT_BYTES).map_err(|error| error.to_string())?;
+        let committee =
+            self.committees.iter().find(|committee| committee.shard() == receipt.header.shard);
+        receipt
+            .verify(committee.ok_or("no such shard")?, &RealChecker)
+            .map_err(|error| error.to_string())
     }
 
     /// The receipt of an answer at `final`, checked to be for this payment.
@@ -442,12 +520,14 @@ impl Net {
             .clone()
             .unwrap_or_else(|| panic!("payment {id} is {:?}, without a receipt", submitted.stage))
             .0;
-        let shown = self.verify(&receipt).unwrap_or_else(|error| panic!("receipt of {id}: {error}"));
+        let shown =
+            self.verify(&receipt).unwrap_or_else(|error| panic!("receipt of {id}: {error}"));
         assert_eq!(shown.payment(), signed, "the receipt shows the payment sent");
         receipt
     }
 
-    /// Waits until every endpoint says that it is ready; one that says it will never vote again fails the test at once.
+    /// Waits until every endpoint says that it is ready; one that says it will never vote again
+    /// fails the test at once.
     pub fn wait_ready(&self) {
         for endpoint in &self.endpoints {
             probe::wait_ready(endpoint.client.url(), LONG).unwrap();
@@ -464,31 +544,44 @@ impl Net {
         );
         assert!(cut.open > 0 || early.0 == 0, "nothing is early unless a shard is silent: {cut:?}");
         let sum: u128 = cut.parts.iter().map(|part| part.supply.0).sum();
-        assert!(cut.parts.is_empty() || sum == supply.0, "sum over its parts = its supply: {cut:?}");
+        assert!(
+            cut.parts.is_empty() || sum == supply.0,
+            "sum over its parts = its supply: {cut:?}"
+        );
     }
 
     /// The cut of a round, which must add up, if all endpoints have it with one root.
     pub fn common_cut(&self, round: u64) -> Result<GlobalCut, String> {
-        let at = |endpoint: &Endpoint| endpoint.cut(Some(round)).map_err(|error| format!("{}: {error}", endpoint.node));
+        let at = |endpoint: &Endpoint| {
+            endpoint.cut(Some(round)).map_err(|error| format!("{}: {error}", endpoint.node))
+        };
         let cut = at(&self.endpoints[0])?;
         self.check_cut(&cut);
         for endpoint in &self.endpoints {
             let other = at(endpoint)?;
             if other.root != cut.root {
-                return Err(format!("{}: {other:?}, {}: {cut:?}", endpoint.node, self.endpoints[0].node));
+                return Err(format!(
+                    "{}: {other:?}, {}: {cut:?}",
+                    endpoint.node, self.endpoints[0].node
+                ));
             }
         }
         Ok(cut)
     }
 
-    /// Waits for a round whose cut every replica has, the same, and with the root of the headers themselves.
+    /// Waits for a round whose cut every replica has, the same, and with the root of the headers
+    /// themselves.
     pub fn check_hierarchy(&self) {
         eventually("one cut of a round at all replicas", LONG, || {
             let newest = self.endpoints[0].cut(None).map_err(|error| error.to_string())?;
             // Whoever is a little later has the one before.
             let cut = self.common_cut(newest.round.0 - 1)?;
             let root = global_root(self.shards()[0].level(), &self.leaves_at(cut.round)?);
-            if root.is_some_and(|root| *root.as_bytes() == cut.root.0) { Ok(()) } else { Err(format!("{cut:?}")) }
+            if root.is_some_and(|root| *root.as_bytes() == cut.root.0) {
+                Ok(())
+            } else {
+                Err(format!("{cut:?}"))
+            }
         });
     }
 
@@ -496,8 +589,13 @@ impl Net {
     fn leaves_at(&self, round: Decimal<u64>) -> Result<Vec<Field>, String> {
         let leaf = |shard: &ShardAddress| {
             let query = SnapshotQuery { shard: (*shard).into(), epoch: None, round: Some(round) };
-            let snapshot = self.endpoints[0].client.call::<GetSnapshot>(&query).map_err(|error| error.to_string())?;
-            Ok(SnapshotHeader::from_bytes(&snapshot.header.0, 4096).map_err(|error| error.to_string())?.poseidon())
+            let snapshot = self.endpoints[0]
+                .client
+                .call::<GetSnapshot>(&query)
+                .map_err(|error| error.to_string())?;
+            Ok(SnapshotHeader::from_bytes(&snapshot.header.0, 4096)
+                .map_err(|error| error.to_string())?
+                .poseidon())
         };
         self.shards().iter().map(leaf).collect()
     }
@@ -517,8 +615,9 @@ impl Net {
         }
     }
 
-    /// Waits until all replicas of each shard have the header of one epoch, not older than the newest of any of them now,
-    /// and compares it and the `back` before it: digest, and so S, V and D.
+    /// Waits until all replicas of each shard have the header of one epoch, not older than the
+    /// newest of any of them now, and compares it and the `back` before it: digest, and so S, V and
+    /// D.
     pub fn check_same_history(&self, back: u64) {
         for shard in self.shards() {
             let newest = self
@@ -530,10 +629,11 @@ impl Net {
             for epoch in newest.saturating_sub(back)..=newest {
                 let mut first: Option<Snapshot> = None;
                 for endpoint in self.of(shard) {
-                    let found =
-                        eventually(&format!("{} with the header of epoch {epoch}", endpoint.node), LONG, || {
-                            endpoint.snapshot(shard, Some(epoch))
-                        });
+                    let found = eventually(
+                        &format!("{} with the header of epoch {epoch}", endpoint.node),
+                        LONG,
+                        || endpoint.snapshot(shard, Some(epoch)),
+                    );
                     let first = first.get_or_insert_with(|| found.clone());
                     assert_eq!(
                         first.state_root, found.state_root,
@@ -553,7 +653,10 @@ impl Net {
 
 /// Whether a payment at this stage is paid.
 pub fn is_final(stage: Stage) -> bool {
-    matches!(stage, Stage::Final | Stage::Snapshotted | Stage::Proven | Stage::Incoming | Stage::Credited)
+    matches!(
+        stage,
+        Stage::Final | Stage::Snapshotted | Stage::Proven | Stage::Incoming | Stage::Credited
+    )
 }
 
 /// A network in this process. It holds the [`turn`], so a test must not take that as well.
@@ -570,13 +673,22 @@ impl Local {
     }
 
     /// For a test that has taken its turn, because it measures the start too.
-    pub fn in_turn(_turn: MutexGuard<'static, ()>, shards: u16, replicas: u8, epoch_ms: u32) -> Local {
+    pub fn in_turn(
+        _turn: MutexGuard<'static, ()>,
+        shards: u16,
+        replicas: u8,
+        epoch_ms: u32,
+    ) -> Local {
         // The program does the same. A user's usual limit is too low for a large network.
         smt_base::process::raise_open_files();
-        let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime starts");
+        let runtime = tokio::runtime::Builder::new_multi_thread()
+            .enable_all()
+            .build()
+            .expect("a runtime starts");
         let shape = Shape::new(shards, replicas, 7, epoch_ms);
         let host = Ipv4Addr::LOCALHOST.into();
-        let (rpc, disk_reserve_mib) = (RpcConfig::default(), smt_replica::disk_space::DISK_RESERVE_MIB);
+        let (rpc, disk_reserve_mib) =
+            (RpcConfig::default(), smt_replica::disk_space::DISK_RESERVE_MIB);
         let rpc_port = reserve_ports(shards * u16::from(replicas));
         let options = DevOptions {
             host,
@@ -587,14 +699,18 @@ impl Local {
             archive: None,
             disk_reserve_mib,
         };
-        let state = StateDir::prepare(None, &shape, false, false).expect("a temporary directory can be made");
+        let state = StateDir::prepare(None, &shape, false, false)
+            .expect("a temporary directory can be made");
         let network = runtime.block_on(async {
             let network = DevNetwork::start(options, state).await.expect("the network starts");
             network.wait_ready(LONG).await.expect("the network becomes ready");
             network
         });
-        let endpoints =
-            network.endpoints().into_iter().map(|(node, addr)| Endpoint::new(node, format!("http://{addr}"))).collect();
+        let endpoints = network
+            .endpoints()
+            .into_iter()
+            .map(|(node, addr)| Endpoint::new(node, format!("http://{addr}")))
+            .collect();
         let people = shape.accounts().into_iter().map(|account| account.key).collect();
         let net = Net::attach(endpoints, people, smt_genesis::shape::ACCOUNT_AMOUNT);
         Local { runtime, network: Some(network), net, _turn }
@@ -624,9 +740,9 @@ impl Local {
     /// Decided epoch and state root, from the core itself; `None` when the replica is stopped.
     pub fn head(&self, node: NodeId) -> Option<(u64, String)> {
         let replica = self.network().replica(node)?.clone();
-        let asked = self
-            .runtime
-            .block_on(replica.ask(|replica, _| (replica.decided().0, replica.ledger().state_root().to_hex())));
+        let asked = self.runtime.block_on(
+            replica.ask(|replica, _| (replica.decided().0, replica.ledger().state_root().to_hex())),
+        );
         asked.ok()
     }
 }
@@ -676,7 +792,10 @@ impl Process {
     /// With a state directory, and new ports for up to nine replicas.
     pub fn on(state: &Path, more: &[&str], prepare: impl FnOnce(&mut Command)) -> Process {
         let port = reserve_ports(9).to_string();
-        Process::start(&[&["--rpc-port", &port, "--state", state.to_str().unwrap()], more].concat(), prepare)
+        Process::start(
+            &[&["--rpc-port", &port, "--state", state.to_str().unwrap()], more].concat(),
+            prepare,
+        )
     }
 
     /// Waits until standard error has these words.
@@ -717,8 +836,10 @@ impl Process {
         let level = Shape::new(u16::try_from(shards.len()).expect("a few"), 3, 0, 1_000).level();
         let endpoints = list.iter().map(|rpc| {
             let word = text(&rpc["shard"]).into();
-            let shard = smt_api::convert::shard(&word, level).expect("a shard word of this network");
-            let replica = u8::try_from(rpc["replica"].as_u64().expect("a number")).expect("a small one");
+            let shard =
+                smt_api::convert::shard(&word, level).expect("a shard word of this network");
+            let replica =
+                u8::try_from(rpc["replica"].as_u64().expect("a number")).expect("a small one");
             Endpoint::new(node(shard, replica), text(&rpc["url"]))
         });
         endpoints.collect()
@@ -730,7 +851,8 @@ impl Process {
         let keys = line["keys"].as_array().unwrap_or_else(|| panic!("keys is a list in {line}"));
         let balance = text(&keys[0]["balance"]).parse().expect("a decimal");
         let keys = keys.iter().map(|key| {
-            let seed: [u8; 32] = hex::decode(text(&key["seed"])).expect("hex").try_into().expect("32 bytes");
+            let seed: [u8; 32] =
+                hex::decode(text(&key["seed"])).expect("hex").try_into().expect("32 bytes");
             SecretKey::from_seed(seed)
         });
         Net::attach(Process::endpoints(line), keys.collect(), balance)

@@ -1,4 +1,5 @@
-//! A prover that takes no time: it makes proofs from the development keys' secrets, which are public. Everything else is the real prover's.
+//! A prover that takes no time: it makes proofs from the development keys' secrets, which are
+//! public. Everything else is the real prover's.
 
 use crate::support::net::{Endpoint, LONG, eventually, smt};
 use crate::trapdoor::Trapdoor;
@@ -45,8 +46,9 @@ impl Prover {
     /// A valid proof of any claim.
     fn forge(&self, triangle: ShardAddress, claim: Claim) -> TriangleProof {
         let input = self.source.key.keys.public_input(&claim).to_ark();
-        let proof =
-            self.trapdoor.map_or_else(|| self.under_development_key(triangle, input), |own| own.prove(input, 1));
+        let proof = self
+            .trapdoor
+            .map_or_else(|| self.under_development_key(triangle, input), |own| own.prove(input, 1));
         Statement { triangle, claim, inputs: Inputs::default() }.with_proof(&proof)
     }
 
@@ -55,13 +57,19 @@ impl Prover {
         let mut random = Seeded::new(&artefacts::INSECURE_SEED);
         let [alpha, beta, delta] = [(); 3].map(|()| Fr::rand(&mut random));
         let public = key.gamma_abc_g1[0] + key.gamma_abc_g1[1] * input;
-        let c = (G1Affine::generator() * (Fr::ONE - alpha * beta) - public) * delta.inverse().unwrap();
+        let c =
+            (G1Affine::generator() * (Fr::ONE - alpha * beta) - public) * delta.inverse().unwrap();
         Proof { a: G1Affine::generator(), b: G2Affine::generator(), c: c.into_affine() }
     }
 
     /// A worker for the whole network, which proves an unchanged triangle again after `rest`.
     pub fn worker(&self, rest: Duration) -> Worker {
-        Worker::new(Settings { tiling: self.source.origin.tiling, home: ROOT, patience: LONG, rest })
+        Worker::new(Settings {
+            tiling: self.source.origin.tiling,
+            home: ROOT,
+            patience: LONG,
+            rest,
+        })
     }
 
     /// Does what the newest proof round needs. Each job is checked as its circuit would check it.
@@ -73,18 +81,23 @@ impl Prover {
                         Circuit::Step(step) => step.check(&self.source.key.keys),
                         Circuit::Join(join) => join.check(&self.source.key.keys),
                     };
-                    let proof = self.forge(job.triangle, claim.map_err(|error| error.to_string())?).proof;
+                    let proof =
+                        self.forge(job.triangle, claim.map_err(|error| error.to_string())?).proof;
                     self.jobs.borrow_mut().push(Job::clone(&job));
                     worker.proved(*job, proof, Duration::ZERO);
                 }
-                Action::Submit(proof) if self.source.submit(&proof).map_err(|error| error.to_string())? => {}
-                Action::Submit(_) | Action::Wait(_) => return Err("the proof has not spread yet".to_owned()),
+                Action::Submit(proof)
+                    if self.source.submit(&proof).map_err(|error| error.to_string())? => {}
+                Action::Submit(_) | Action::Wait(_) => {
+                    return Err("the proof has not spread yet".to_owned());
+                }
                 Action::Rest => return Ok(()),
             }
         }
     }
 
-    /// Proves the next cut, or genesis if nothing is proven, and the node accepts the proof. Returns the headers of the cut.
+    /// Proves the next cut, or genesis if nothing is proven, and the node accepts the proof.
+    /// Returns the headers of the cut.
     pub fn prove(&self) -> Vec<SnapshotHeader> {
         if self.source.proof(ROOT, 0).unwrap().is_some() {
             return self.prove_until(0, 0);
@@ -100,9 +113,16 @@ impl Prover {
         let mut attempt = || {
             self.work(&mut worker)?;
             let newest = self.source.proof(ROOT, 0).map_err(|error| error.to_string())?;
-            let headers =
-                newest.filter(|_| self.jobs.borrow().len() > before).ok_or("no newer cut")?.headers().to_vec();
-            if headers[shard].epoch.0 >= epoch { Ok(headers) } else { Err(format!("epoch {}", headers[shard].epoch)) }
+            let headers = newest
+                .filter(|_| self.jobs.borrow().len() > before)
+                .ok_or("no newer cut")?
+                .headers()
+                .to_vec();
+            if headers[shard].epoch.0 >= epoch {
+                Ok(headers)
+            } else {
+                Err(format!("epoch {}", headers[shard].epoch))
+            }
         };
         eventually("a proof that the node accepts", self.patience, || {
             attempt().inspect_err(|_| std::thread::sleep(Duration::from_millis(100)))
@@ -113,7 +133,11 @@ impl Prover {
     pub fn step(&self, headers: &[SnapshotHeader]) -> RoundProof {
         let origin = &self.source.origin;
         let claim = Claim::of_headers(origin.tiling, origin.global_root, headers, true).unwrap();
-        RoundProof { round: 0, proof: self.forge(ROOT, claim), below: Below::Headers(headers.into()) }
+        RoundProof {
+            round: 0,
+            proof: self.forge(ROOT, claim),
+            below: Below::Headers(headers.into()),
+        }
     }
 
     /// The file of such a proof.
@@ -122,7 +146,11 @@ impl Prover {
     }
 
     /// Submits such a proof. Returns whether it is now the node's newest.
-    pub fn offer(&self, endpoint: &Endpoint, headers: &[SnapshotHeader]) -> Result<bool, ClientError> {
+    pub fn offer(
+        &self,
+        endpoint: &Endpoint,
+        headers: &[SnapshotHeader],
+    ) -> Result<bool, ClientError> {
         submit(endpoint, &self.step(headers).to_wire())
     }
 }
@@ -136,13 +164,16 @@ fn wire(headers: &[SnapshotHeader]) -> Vec<HexBytes> {
 }
 
 /// Waits until the newest proof of each endpoint is that of these headers.
-pub fn wait_proven<'a>(endpoints: impl IntoIterator<Item = &'a Endpoint>, headers: &[SnapshotHeader]) {
+pub fn wait_proven<'a>(
+    endpoints: impl IntoIterator<Item = &'a Endpoint>,
+    headers: &[SnapshotHeader],
+) {
     for endpoint in endpoints {
         eventually(&format!("the proof at {}", endpoint.node), LONG, || {
-            match endpoint
-                .client
-                .call::<methods::GetTriangleProof>(&TriangleProofQuery { triangle: ROOT.into(), round: None })
-            {
+            match endpoint.client.call::<methods::GetTriangleProof>(&TriangleProofQuery {
+                triangle: ROOT.into(),
+                round: None,
+            }) {
                 Ok(newest) if newest.headers == wire(headers) => Ok(()),
                 Ok(_) => Err("another proof".to_owned()),
                 Err(error) => Err(error.to_string()),
@@ -164,7 +195,11 @@ impl Reader {
 
     /// The command's JSON, or its error.
     fn light(&self, words: &str) -> Result<Value, String> {
-        let output = smt(&["light", "--json"]).args(words.split(' ')).current_dir(&self.folder).output().unwrap();
+        let output = smt(&["light", "--json"])
+            .args(words.split(' '))
+            .current_dir(&self.folder)
+            .output()
+            .unwrap();
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         if output.status.success() { Ok(serde_json::from_str(&text).unwrap()) } else { Err(text) }
     }

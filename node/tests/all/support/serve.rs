@@ -16,25 +16,34 @@ pub fn serve(node: &Arc<PayNode>) -> String {
     serve_with(move |request| reply(&node, request))
 }
 
-/// The same with a function that makes the reply to each request. If it returns `None`, the connection closes without a reply.
+/// The same with a function that makes the reply to each request. If it returns `None`, the
+/// connection closes without a reply.
 pub fn serve_with(reply: impl Fn(&Value) -> Option<Value> + Send + Sync + 'static) -> String {
     format!("http://127.0.0.1:{}", listen(move |stream| _ = answer(stream, &reply)))
 }
 
-/// Serves a node over TLS, with a certificate for localhost of the authority in `tests/vectors/tls/ca.pem`.
+/// Serves a node over TLS, with a certificate for localhost of the authority in
+/// `tests/vectors/tls/ca.pem`.
 pub fn serve_tls(node: &Arc<PayNode>) -> String {
-    let certificate = CertificateDer::from_pem_slice(include_bytes!("../../vectors/tls/server.pem")).unwrap();
-    let key = PrivateKeyDer::from_pem_slice(include_bytes!("../../vectors/tls/server.key")).unwrap();
-    let config = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
-        .with_safe_default_protocol_versions()
-        .unwrap()
-        .with_no_client_auth()
-        .with_single_cert(vec![certificate], key)
-        .unwrap();
+    let certificate =
+        CertificateDer::from_pem_slice(include_bytes!("../../vectors/tls/server.pem")).unwrap();
+    let key =
+        PrivateKeyDer::from_pem_slice(include_bytes!("../../vectors/tls/server.key")).unwrap();
+    let config =
+        ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_no_client_auth()
+            .with_single_cert(vec![certificate], key)
+            .unwrap();
     let config = Arc::new(config);
-    let secured = move |stream| StreamOwned::new(ServerConnection::new(config.clone()).unwrap(), stream);
+    let secured =
+        move |stream| StreamOwned::new(ServerConnection::new(config.clone()).unwrap(), stream);
     let node = node.clone();
-    format!("https://localhost:{}", listen(move |stream| _ = answer(secured(stream), |request| reply(&node, request))))
+    format!(
+        "https://localhost:{}",
+        listen(move |stream| _ = answer(secured(stream), |request| reply(&node, request)))
+    )
 }
 
 fn listen(serve: impl Fn(TcpStream) + Send + Sync + 'static) -> u16 {

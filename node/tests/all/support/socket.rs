@@ -46,11 +46,14 @@ impl Socket {
         self.runtime.block_on(self.stream.send(Message::text(call.to_string()))).unwrap();
     }
 
-    /// The next reply or notification, unless nothing comes for so long. A patch becomes a notification with the whole answer.
+    /// The next reply or notification, unless nothing comes for so long. A patch becomes a
+    /// notification with the whole answer.
     pub fn within(&mut self, limit: Duration) -> Option<Value> {
         loop {
-            let message =
-                self.runtime.block_on(async { tokio::time::timeout(limit, self.stream.next()).await }).ok()?;
+            let message = self
+                .runtime
+                .block_on(async { tokio::time::timeout(limit, self.stream.next()).await })
+                .ok()?;
             let message = message.expect("the connection stays open").unwrap();
             self.received += message.len();
             match message {

@@ -1,6 +1,8 @@
-//! Upper bounds on real time. Only the suite `release` asserts them, because it runs optimised code, one test at a time.
+//! Upper bounds on real time. Only the suite `release` asserts them, because it runs optimised
+//! code, one test at a time.
 //!
-//! A test that checks both behaviour and a time has a twin whose name starts with `timed_`. The two share their body.
+//! A test that checks both behaviour and a time has a twin whose name starts with `timed_`. The two
+//! share their body.
 
 use crate::support::net::LONG;
 use std::time::Duration;
@@ -18,7 +20,10 @@ impl Times {
     /// Fails if bounds apply and `took` exceeds `bound`.
     #[track_caller]
     pub fn check(self, what: &str, took: Duration, bound: Duration) {
-        assert!(self == Times::Unbounded || took <= bound, "{what} took {took:?}, more than {bound:?}");
+        assert!(
+            self == Times::Unbounded || took <= bound,
+            "{what} took {took:?}, more than {bound:?}"
+        );
     }
 
     /// How long to wait for something that has this bound.

@@ -1,4 +1,5 @@
-//! A private payment that has failed is shown until another one supersedes it or it expires. No other command sends it.
+//! A private payment that has failed is shown until another one supersedes it or it expires. No
+//! other command sends it.
 
 use super::user::User;
 use super::{Dev, Proxy, SUBMIT, operation, refusal};
@@ -16,7 +17,12 @@ const JUMP: Duration = Duration::from_secs(200);
 /// The amounts of the open payments that `private balance` and `wallet open` show.
 fn shown(user: &User) -> [Value; 2] {
     [("private balance KEY", "open"), ("open KEY", "private")].map(|(line, field)| {
-        user.done(line)[field].as_array().unwrap().iter().map(|payment| payment["amount"].clone()).collect()
+        user.done(line)[field]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|payment| payment["amount"].clone())
+            .collect()
     })
 }
 
@@ -30,7 +36,8 @@ fn a_failed_payment_is_shown_until_the_next_one_supersedes_it() {
     bob.done("pool show");
     alice.done("shield KEY --amount 1000");
     proxy.lie(SUBMIT, |_, _| refusal("bad_proof"));
-    let printed = alice.fails(&format!("send KEY --to {} --amount 600", bob.address()), 3, "bad_proof");
+    let printed =
+        alice.fails(&format!("send KEY --to {} --amount 600", bob.address()), 3, "bad_proof");
     assert!(printed.contains("to drop it, wait until"), "{printed}");
     proxy.be_honest();
     assert_eq!((shown(&alice), alice.balance()), ([json!(["600"]), json!(["600"])], 1000));
@@ -42,10 +49,16 @@ fn a_failed_payment_is_shown_until_the_next_one_supersedes_it() {
     proxy.be_honest();
 
     alice.done(&format!("send KEY --to {} --amount 10", carol.address()));
-    let submitted: Vec<Value> =
-        proxy.seen().into_iter().map(|(request, _)| request).filter(|request| request["method"] == SUBMIT).collect();
+    let submitted: Vec<Value> = proxy
+        .seen()
+        .into_iter()
+        .map(|(request, _)| request)
+        .filter(|request| request["method"] == SUBMIT)
+        .collect();
     let [withheld, _repeated, later @ ..] = submitted.as_slice() else { panic!("{submitted:?}") };
-    assert!(later.iter().all(|request| operation(request).arguments != operation(withheld).arguments));
+    assert!(
+        later.iter().all(|request| operation(request).arguments != operation(withheld).arguments)
+    );
     let reply = proxy.forward(withheld);
     assert_eq!(reply["error"]["data"]["details"]["refusal"], "spent", "{reply}");
 
@@ -97,9 +110,11 @@ fn an_expired_payment_never_runs_and_repeating_its_command_pays_once() {
     for old in withheld {
         let now_us = u64::try_from((UNIX_EPOCH.elapsed().unwrap() + JUMP).as_micros()).unwrap();
         let key = rng.key();
-        let signed = Operation { caller: key.public(), expires_us: now_us + CALL_US / 2, ..old }.sign(&key);
+        let signed =
+            Operation { caller: key.public(), expires_us: now_us + CALL_US / 2, ..old }.sign(&key);
         let params = json!({ "operation": hex::encode(signed.to_bytes()) });
-        let reply = proxy.forward(&json!({ "jsonrpc": "2.0", "id": 1, "method": SUBMIT, "params": params }));
+        let reply = proxy
+            .forward(&json!({ "jsonrpc": "2.0", "id": 1, "method": SUBMIT, "params": params }));
         assert_eq!(reply["error"]["data"]["details"]["refusal"], "expired", "{reply}");
     }
     assert_eq!([&alice, &bob, &carol].map(User::balance), [1000, 1000, 0]);
@@ -117,10 +132,9 @@ fn an_expired_payment_never_runs_and_repeating_its_command_pays_once() {
 /// Makes the endpoint pass on one more transfer, and refuse all later ones.
 fn pass_only_one(proxy: &Proxy) {
     let has_passed = AtomicBool::new(false);
-    proxy.lie(
-        SUBMIT,
-        move |_, pass_on| if has_passed.swap(true, Ordering::Relaxed) { refusal("bad_proof") } else { pass_on() },
-    );
+    proxy.lie(SUBMIT, move |_, pass_on| {
+        if has_passed.swap(true, Ordering::Relaxed) { refusal("bad_proof") } else { pass_on() }
+    });
 }
 
 #[test]
@@ -149,13 +163,17 @@ fn a_payment_that_ends_halfway_keeps_its_key_and_makes_no_transfer_after_its_dea
     let ended = &bob.done("private finish KEY")["payments"][0];
     assert_eq!((&ended["outcome"], &ended["amount"]), (&json!("paid"), &json!("2000")));
     let repeated = bob.done(&exit);
-    assert_eq!((&repeated["resumed"], &repeated["left"], bob.balance()), (&json!(true), &json!("990"), 990));
+    assert_eq!(
+        (&repeated["resumed"], &repeated["left"], bob.balance()),
+        (&json!(true), &json!("990"), 990)
+    );
 
     // Alice's merge runs only after her command has ended.
     proxy.lie(SUBMIT, |_, _| refusal("bad_proof"));
     alice.fails(&format!("send KEY --to {} --amount 2500", carol.address()), 3, "bad_proof");
     proxy.be_honest();
-    let (merge, _) = proxy.seen().into_iter().rfind(|(request, _)| request["method"] == SUBMIT).unwrap();
+    let (merge, _) =
+        proxy.seen().into_iter().rfind(|(request, _)| request["method"] == SUBMIT).unwrap();
     assert!(proxy.forward(&merge)["result"].is_object());
     std::fs::write(&switch, "").unwrap();
     let endpoint = &Process::endpoints(&dev.line)[0];

@@ -6,7 +6,8 @@ use crate::support::serve::serve_with;
 use serde_json::Value;
 use std::sync::{Arc, Mutex, Weak};
 
-/// Makes the reply to a request. Its second argument passes the request on, and returns the node's reply.
+/// Makes the reply to a request. Its second argument passes the request on, and returns the node's
+/// reply.
 type Lie = Arc<dyn Fn(&Value, &dyn Fn() -> Value) -> Value + Send + Sync>;
 
 pub struct Proxy {
@@ -21,11 +22,20 @@ impl Proxy {
         Arc::new_cyclic(|proxy: &Weak<Proxy>| {
             let proxy = proxy.clone();
             let url = serve_with(move |request| Some(proxy.upgrade()?.reply(request)));
-            Proxy { url, node_url: node.client.url().to_owned(), lie: Mutex::default(), seen: Mutex::default() }
+            Proxy {
+                url,
+                node_url: node.client.url().to_owned(),
+                lie: Mutex::default(),
+                seen: Mutex::default(),
+            }
         })
     }
 
-    pub fn lie(&self, method: &'static str, lie: impl Fn(&Value, &dyn Fn() -> Value) -> Value + Send + Sync + 'static) {
+    pub fn lie(
+        &self,
+        method: &'static str,
+        lie: impl Fn(&Value, &dyn Fn() -> Value) -> Value + Send + Sync + 'static,
+    ) {
         *self.lie.lock().unwrap() = Some((method, Arc::new(lie)));
     }
 
@@ -43,8 +53,12 @@ impl Proxy {
     }
 
     fn reply(&self, request: &Value) -> Value {
-        let lie = self.lie.lock().unwrap().clone().filter(|(method, _)| request["method"] == *method);
-        let reply = lie.map_or_else(|| self.forward(request), |(_, lie)| lie(request, &|| self.forward(request)));
+        let lie =
+            self.lie.lock().unwrap().clone().filter(|(method, _)| request["method"] == *method);
+        let reply = lie.map_or_else(
+            || self.forward(request),
+            |(_, lie)| lie(request, &|| self.forward(request)),
+        );
         self.seen.lock().unwrap().push((request.clone(), reply.clone()));
         reply
     }

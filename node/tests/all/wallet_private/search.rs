@@ -18,7 +18,11 @@ pub fn forms_of_amount(amount: u64) -> Vec<Vec<u8>> {
 /// The files at or below `path` whose name or content has one of the forms.
 pub fn files_with(path: &Path, forms: &[Vec<u8>]) -> Vec<PathBuf> {
     if path.is_dir() {
-        return path.read_dir().unwrap().flat_map(|entry| files_with(&entry.unwrap().path(), forms)).collect();
+        return path
+            .read_dir()
+            .unwrap()
+            .flat_map(|entry| files_with(&entry.unwrap().path(), forms))
+            .collect();
     }
     // A running store may have deleted it.
     let mut bytes = std::fs::read(path).unwrap_or_default();

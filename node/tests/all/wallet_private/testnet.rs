@@ -14,35 +14,49 @@ use smt_types::ShardAddress;
 use smt_types::address::Hrp;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Founds and starts a test network of three shards with default prices, whose pool has the key in `pool.key`. Also returns the faucet.
+/// Founds and starts a test network of three shards with default prices, whose pool has the key in
+/// `pool.key`. Also returns the faucet.
 fn found(home: &Home) -> (Network, Running) {
     let run = |line: &str| output(home.command(line).current_dir(&home.dir)).unwrap();
-    let made: Value = serde_json::from_str(&run("wallet --json --wallet-dir founder pool make-key")).unwrap();
+    let made: Value =
+        serde_json::from_str(&run("wallet --json --wallet-dir founder pool make-key")).unwrap();
     std::fs::rename(home.path(made["file"].as_str().unwrap()), home.path("pool.key")).unwrap();
     let faucet = run("faucet new --out faucet.key");
     let faucet = faucet.split_whitespace().find(|word| word.starts_with("smttest1")).unwrap();
     let build = home.describe("");
     let description = format!(
-        "name = \"aurora\"\nkind = \"test\"\nshards = 3\nreplicas = 3\nepoch_ms = 400\npool_key = \"pool.key\"\n\
-         operators = [\"ada.operator\", \"bob.operator\", \"eve.operator\"]\n\
-         faucet = {{ account = \"{faucet}\", balance = 1_000_000_000_000 }}\n"
+        "name = \"aurora\"\nkind = \"test\"\nshards = 3\nreplicas = 3\nepoch_ms = 400\npool_key = \
+         \"pool.key\"\noperators = [\"ada.operator\", \"bob.operator\", \"eve.operator\"]\nfaucet \
+         = {{ account = \"{faucet}\", balance = 1_000_000_000_000 }}\n"
     );
     std::fs::write(home.path("net.toml"), description).unwrap();
     home.found_with(build);
 
     let network = Network::of(home, |node| home.listed(node));
-    let mut command = home.node("faucet", "--address-book net/network.toml --faucet-key faucet.key --rpc 127.0.0.1:0");
+    let mut command = home.node(
+        "faucet",
+        "--address-book net/network.toml --faucet-key faucet.key --rpc 127.0.0.1:0",
+    );
     command.current_dir(&home.dir);
     let faucet = Running::start(command);
-    network.running.values().chain([&faucet]).for_each(|running| probe::wait_ready(&running.rpc, LONG).unwrap());
+    network
+        .running
+        .values()
+        .chain([&faucet])
+        .for_each(|running| probe::wait_ready(&running.rpc, LONG).unwrap());
     (network, faucet)
 }
 
 fn ask_faucet(user: &User, faucet: &Running) {
-    output(smt(&["wallet", "faucet", "--wallet-dir", "wallet", "--rpc", &faucet.rpc]).current_dir(&user.dir)).unwrap();
+    output(
+        smt(&["wallet", "faucet", "--wallet-dir", "wallet", "--rpc", &faucet.rpc])
+            .current_dir(&user.dir),
+    )
+    .unwrap();
 }
 
-/// Creates the pool with the money of two faucet payments, although the command is killed three times.
+/// Creates the pool with the money of two faucet payments, although the command is killed three
+/// times.
 fn create_pool(home: &Home, proxy: &Proxy, user: &User, faucet: &Running) {
     user.fails("pool show", 3, "not_created");
     user.write("other.key", "something else");
@@ -52,7 +66,9 @@ fn create_pool(home: &Home, proxy: &Proxy, user: &User, faucet: &Running) {
     user.fails(&create, 1, "insufficient_funds");
     ask_faucet(user, faucet);
     kill_at(proxy, user, &create, "smt_submitTransaction", true);
-    kill_if(proxy, user, &create, (SUBMIT, true), |request| operation(request).method == RegistryMethod::Found as u32);
+    kill_if(proxy, user, &create, (SUBMIT, true), |request| {
+        operation(request).method == RegistryMethod::Found as u32
+    });
     let parts = AtomicUsize::new(0);
     kill_if(proxy, user, &create, (SUBMIT, true), move |request| {
         operation(request).method == ADD_KEY_PART && parts.fetch_add(1, Ordering::Relaxed) == 30
@@ -62,8 +78,13 @@ fn create_pool(home: &Home, proxy: &Proxy, user: &User, faucet: &Running) {
 
     let before = proxy.seen().len();
     user.done(&create);
-    let is_submission = |(request, _): &(Value, Value)| request["method"].as_str().unwrap().starts_with("smt_submit");
-    assert!(!proxy.seen()[before..].iter().any(is_submission), "a complete pool costs nothing more");
+    let is_submission = |(request, _): &(Value, Value)| {
+        request["method"].as_str().unwrap().starts_with("smt_submit")
+    };
+    assert!(
+        !proxy.seen()[before..].iter().any(is_submission),
+        "a complete pool costs nothing more"
+    );
 }
 
 #[test]
@@ -95,7 +116,8 @@ fn phrase_and_genesis_hash_restore_the_private_balance_and_pay_a_shop() {
     std::fs::remove_file(home.path("pool.key")).unwrap();
 
     let mut join = home.command(&format!("join {} --genesis-hash {hash}", faucet.rpc));
-    join.args(["--rpc", "127.0.0.1:0", "--wallet-dir", "wallet", "--state", "node"]).current_dir(&alice.dir);
+    join.args(["--rpc", "127.0.0.1:0", "--wallet-dir", "wallet", "--state", "node"])
+        .current_dir(&alice.dir);
     let follower = Process::spawn(join);
     follower.wait_error("smt-node: joined");
     alice.done("recover --phrase-file phrase KEY");
@@ -118,7 +140,8 @@ fn phrase_and_genesis_hash_restore_the_private_balance_and_pay_a_shop() {
     alice.url.clear();
 
     let paid = alice.done(&pay);
-    let (id, fee) = (paid["ids"][0].as_str().unwrap(), paid["fee"].as_str().unwrap().parse::<u64>().unwrap());
+    let (id, fee) =
+        (paid["ids"][0].as_str().unwrap(), paid["fee"].as_str().unwrap().parse::<u64>().unwrap());
     assert_eq!(alice.balance(), shielded - 250 - fee);
     assert_eq!(alice.done("private history KEY")["entries"][0]["id"], id);
     let till = Connection::builder([network.running[&node(of_shop, 0)].rpc.as_str()]);
@@ -128,8 +151,18 @@ fn phrase_and_genesis_hash_restore_the_private_balance_and_pay_a_shop() {
 
     alice.done(&format!("receipt {id} --at {shop} --out receipt"));
     drop((follower, faucet, network));
-    let mut verify =
-        smt(&["receipt", "verify", "receipt", "--wallet-dir", "wallet", "--genesis-hash", &hash.to_string()]);
+    let mut verify = smt(&[
+        "receipt",
+        "verify",
+        "receipt",
+        "--wallet-dir",
+        "wallet",
+        "--genesis-hash",
+        &hash.to_string(),
+    ]);
     let verified = output(verify.current_dir(&alice.dir)).unwrap();
-    assert!(verified.contains(&format!("{} paid 250 to {shop}", paid["pool"].as_str().unwrap())), "{verified}");
+    assert!(
+        verified.contains(&format!("{} paid 250 to {shop}", paid["pool"].as_str().unwrap())),
+        "{verified}"
+    );
 }

@@ -19,12 +19,17 @@ pub struct User {
 impl User {
     /// Without a key yet.
     pub fn new(url: &str) -> User {
-        let user = User { dir: tempfile::tempdir().unwrap(), url: url.to_owned(), key: "--passphrase-file pass" };
+        let user = User {
+            dir: tempfile::tempdir().unwrap(),
+            url: url.to_owned(),
+            key: "--passphrase-file pass",
+        };
         user.write("pass", PASSPHRASE);
         user
     }
 
-    /// With a key in a plain file, which spares each command the time to unlock it. It can pay only in public.
+    /// With a key in a plain file, which spares each command the time to unlock it. It can pay only
+    /// in public.
     pub fn with_seed(url: &str, seed: &str) -> User {
         let user = User { key: "--key-file key", ..User::new(url) };
         user.write("key", seed);
@@ -33,8 +38,10 @@ impl User {
 
     /// With a stored key that has these secrets, and is quick to unlock.
     pub fn with_secrets(url: &str, public: [u8; 32], private: [u8; 32]) -> User {
-        let (user, seeds) = (User::new(url), Seeds { public: Seed::new(public), private: Seed::new(private) });
-        let (passphrase, cost) = (Passphrase::new(PASSPHRASE.to_owned()), Cost { memory_kib: 8, passes: 1, lanes: 1 });
+        let (user, seeds) =
+            (User::new(url), Seeds { public: Seed::new(public), private: Seed::new(private) });
+        let (passphrase, cost) =
+            (Passphrase::new(PASSPHRASE.to_owned()), Cost { memory_kib: 8, passes: 1, lanes: 1 });
         let keystore = Keystore::open(&user.dir.path().join("wallet")).unwrap();
         keystore.create_recovered(&"own".parse().unwrap(), &seeds, &passphrase, cost).unwrap();
         user
@@ -72,7 +79,11 @@ impl User {
     #[track_caller]
     pub fn sees(&self, line: &str, words: &str) {
         let output = self.for_people(line).output().unwrap();
-        assert!(output.status.success() && text(&output).contains(words), "{line}: {}", text(&output));
+        assert!(
+            output.status.success() && text(&output).contains(words),
+            "{line}: {}",
+            text(&output)
+        );
     }
 
     /// The line of JSON, and all that was printed.

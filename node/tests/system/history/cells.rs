@@ -23,7 +23,8 @@ impl Cells {
         vec![ordinal(), old]
     }
 
-    /// Moves an amount between two cells. Returns the ordinal and their new values. It writes before it checks, so a refusal has to undo that.
+    /// Moves an amount between two cells. Returns the ordinal and their new values. It writes
+    /// before it checks, so a refusal has to undo that.
     #[mutator(3)]
     pub fn shift(&mut self, from: u32, to: u32, amount: u64) -> Result<Vec<u64>> {
         let (left, more) = (self.cells.get(&from).unwrap_or(0), self.cells.get(&to).unwrap_or(0) + amount);

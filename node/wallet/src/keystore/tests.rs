@@ -27,7 +27,8 @@ fn set_mode(path: &Path, mode: u32) {
 fn key_comes_back_with_its_passphrase() {
     let (_dir, keystore) = store();
     let seed = Seed::new([7; 32]);
-    let entry = keystore.create(&name("a"), &seed, &phrase("correct horse"), Cost::DEFAULT).unwrap();
+    let entry =
+        keystore.create(&name("a"), &seed, &phrase("correct horse"), Cost::DEFAULT).unwrap();
     assert_eq!(entry.address, crate::address_of(&seed));
     assert_eq!(keystore.list().unwrap(), vec![entry.clone()]);
     assert_eq!(keystore.find(&name("a")).unwrap(), entry);
@@ -42,11 +43,17 @@ fn two_files_of_one_key_share_nothing_secret() {
     let (_two, second) = store();
     let files: Vec<_> = [&first, &second]
         .map(|keystore| {
-            keystore.create(&name("a"), &Seed::new([7; 32]), &phrase("correct horse"), QUICK).unwrap();
+            keystore
+                .create(&name("a"), &Seed::new([7; 32]), &phrase("correct horse"), QUICK)
+                .unwrap();
             read(&keystore.path(&name("a"))).unwrap().0
         })
         .into();
-    assert!(files[0].salt != files[1].salt && files[0].nonce != files[1].nonce && files[0].seed != files[1].seed);
+    assert!(
+        files[0].salt != files[1].salt
+            && files[0].nonce != files[1].nonce
+            && files[0].seed != files[1].seed
+    );
 }
 
 #[test]
@@ -54,9 +61,15 @@ fn wrong_passphrase_and_unknown_key_are_named() {
     let (_dir, keystore) = store();
     keystore.create(&name("a"), &Seed::new([7; 32]), &phrase("correct horse"), QUICK).unwrap();
     for wrong in ["", "correct horse ", "Correct horse"] {
-        assert!(matches!(keystore.unlock(&name("a"), &phrase(wrong)), Err(KeystoreError::Passphrase(_))));
+        assert!(matches!(
+            keystore.unlock(&name("a"), &phrase(wrong)),
+            Err(KeystoreError::Passphrase(_))
+        ));
     }
-    assert!(matches!(keystore.unlock(&name("b"), &phrase("x")), Err(KeystoreError::Unknown { .. })));
+    assert!(matches!(
+        keystore.unlock(&name("b"), &phrase("x")),
+        Err(KeystoreError::Unknown { .. })
+    ));
     assert!(matches!(keystore.find(&name("b")), Err(KeystoreError::Unknown { .. })));
 }
 
@@ -68,7 +81,11 @@ fn same_text_in_other_bytes_is_the_same_passphrase() {
     let opens = |key: &str, passphrase| keystore.unlock(&name(key), passphrase).unwrap();
     for (key, byte, typed) in [("a", 1, &composed), ("b", 2, &decomposed)] {
         keystore.create(&name(key), &seed(byte), typed, QUICK).unwrap();
-        assert!([&composed, &decomposed].iter().all(|passphrase| opens(key, passphrase).as_bytes() == &[byte; 32]));
+        assert!(
+            [&composed, &decomposed]
+                .iter()
+                .all(|passphrase| opens(key, passphrase).as_bytes() == &[byte; 32])
+        );
     }
 }
 
@@ -77,8 +94,9 @@ fn nothing_is_written_over() {
     let (_dir, keystore) = store();
     keystore.create(&name("a"), &Seed::new([7; 32]), &phrase("correct horse"), QUICK).unwrap();
     let before = fs::read(keystore.path(&name("a"))).unwrap();
-    let again =
-        |key: &str, seed: u8| keystore.create(&name(key), &Seed::new([seed; 32]), &phrase("other horse"), QUICK);
+    let again = |key: &str, seed: u8| {
+        keystore.create(&name(key), &Seed::new([seed; 32]), &phrase("other horse"), QUICK)
+    };
     assert!(matches!(again("a", 8), Err(KeystoreError::Taken(_))));
     assert!(matches!(again("b", 7), Err(KeystoreError::Held(held)) if held == name("a")));
     assert_eq!(fs::read(keystore.path(&name("a"))).unwrap(), before);
@@ -96,7 +114,10 @@ fn every_flipped_bit_is_refused_without_the_passphrase() {
             bytes[at] ^= 1 << bit;
             let error = parse(&path, &bytes).err();
             assert!(
-                matches!(error, Some(KeystoreError::Damaged { .. } | KeystoreError::Version { .. })),
+                matches!(
+                    error,
+                    Some(KeystoreError::Damaged { .. } | KeystoreError::Version { .. })
+                ),
                 "byte {at} bit {bit}: {error:?}"
             );
         }
@@ -110,7 +131,8 @@ fn every_flipped_bit_is_refused_without_the_passphrase() {
     assert!(keystore.unlock(&name("a"), &phrase("correct horse")).is_ok());
 }
 
-/// The checksum is no secret: whoever can write the file can make it fit. Then the tag has to see the change.
+/// The checksum is no secret: whoever can write the file can make it fit. Then the tag has to see
+/// the change.
 #[test]
 fn forged_file_with_fitting_checksum_does_not_open() {
     let (_dir, keystore) = store();
@@ -166,7 +188,9 @@ fn files_are_the_owners_alone_or_refused_with_the_command() {
 
 #[test]
 fn names_cannot_leave_the_directory() {
-    for bad in ["", ".", "..", "a/b", "../a", "-a", "_a", "A", "a b", "a.json", "é", &"a".repeat(65)] {
+    for bad in
+        ["", ".", "..", "a/b", "../a", "-a", "_a", "A", "a b", "a.json", "é", &"a".repeat(65)]
+    {
         assert!(bad.parse::<KeyName>().is_err(), "{bad:?}");
     }
     for good in ["a", "0", "a-b_c", &"a".repeat(64)] {

@@ -97,13 +97,22 @@ impl Arena {
     /// Starts a new life at a random place.
     #[mutator(10)]
     pub fn spawn(&mut self, name: String) -> Result<Blob> {
-        ensure!((1..=16).contains(&name.chars().count()), "bad_name", "a name has 1 to 16 characters");
+        ensure!(
+            (1..=16).contains(&name.chars().count()),
+            "bad_name",
+            "a name has 1 to 16 characters"
+        );
         ensure!(self.online.contains(&caller()), "not_online", "join `online` before you play");
         self.remove_player(caller());
-        ensure!(self.players.len() < PLAYERS_MAX, "full", "the arena has room for {PLAYERS_MAX} players");
+        ensure!(
+            self.players.len() < PLAYERS_MAX,
+            "full",
+            "the arena has room for {PLAYERS_MAX} players"
+        );
         let player = self.players.insert(Player { id: 0, user: caller(), name });
         let at = (random(0.0..WORLD), random(0.0..WORLD));
-        let blob = Blob { id: random(0..u32::MAX), player, at, target: at, mass: START_MASS, apart: 0 };
+        let blob =
+            Blob { id: random(0..u32::MAX), player, at, target: at, mass: START_MASS, apart: 0 };
         let mut frame = self.frame.get().unwrap_or_default();
         frame.blobs.push(blob);
         self.rank(&frame.blobs);
@@ -115,8 +124,16 @@ impl Arena {
     /// Your blobs move towards the target until you steer again.
     #[mutator(11)]
     pub fn steer(&mut self, target: Point, split: bool) -> Result<()> {
-        ensure!(target.0.is_finite() && target.1.is_finite(), "bad_target", "a target has finite coordinates");
-        let player = self.players.by_user().get(caller()).ok_or_else(|| Refusal::new("not_playing", "spawn first"))?;
+        ensure!(
+            target.0.is_finite() && target.1.is_finite(),
+            "bad_target",
+            "a target has finite coordinates"
+        );
+        let player = self
+            .players
+            .by_user()
+            .get(caller())
+            .ok_or_else(|| Refusal::new("not_playing", "spawn first"))?;
         let split = split || self.inputs.get(&player.id).is_some_and(|(_, split)| split);
         self.inputs.insert(&player.id, &((inside(target.0), inside(target.1)), split));
         Ok(())
@@ -150,7 +167,10 @@ impl Arena {
 
     #[left]
     fn remove_player(&mut self, user: Address) {
-        let (Some(player), Some(mut frame)) = (self.players.by_user().get(user), self.frame.get()) else { return };
+        let (Some(player), Some(mut frame)) = (self.players.by_user().get(user), self.frame.get())
+        else {
+            return;
+        };
         self.players.remove(player.id);
         self.inputs.remove(&player.id);
         frame.blobs.retain(|blob| blob.player != player.id);
@@ -165,7 +185,12 @@ impl Arena {
             if let [blob] = &mut own[..]
                 && (split && blob.mass >= 2 * START_MASS)
             {
-                let half = Blob { id: random(0..u32::MAX), mass: blob.mass / 2, apart: SPLIT_TICKS, ..**blob };
+                let half = Blob {
+                    id: random(0..u32::MAX),
+                    mass: blob.mass / 2,
+                    apart: SPLIT_TICKS,
+                    ..**blob
+                };
                 blob.mass -= half.mass;
                 blobs.push(half);
             }
@@ -176,9 +201,12 @@ impl Arena {
         let ((x, y), radius) = (blob.at, blob.radius());
         let (top, bottom) = ((y - radius) as u16, (y + radius) as u16);
         for column in cell_of(x - radius)..=cell_of(x + radius) {
-            let strip = (column, cell_of(y - radius), top, 0)..=(column, cell_of(y + radius), bottom, u16::MAX);
+            let strip = (column, cell_of(y - radius), top, 0)
+                ..=(column, cell_of(y + radius), bottom, u16::MAX);
             // In a crowd of giants, some go hungry rather than the tick running out of fuel.
-            for place @ (.., y, x) in self.food.range(strip).keys().take_while(|_| fuel_left() > 5_000_000) {
+            for place @ (.., y, x) in
+                self.food.range(strip).keys().take_while(|_| fuel_left() > 5_000_000)
+            {
                 if blob.covers((x.into(), y.into())) {
                     self.food.remove(place);
                     blob.mass += 2;
@@ -190,7 +218,12 @@ impl Arena {
     fn rank(&mut self, blobs: &[Blob]) {
         let rank = |Player { id, name, .. }| {
             let own = || blobs.iter().filter(|blob| blob.player == id);
-            Some(Rank { player: id, name, at: own().next()?.at, mass: own().map(|blob| blob.mass).sum() })
+            Some(Rank {
+                player: id,
+                name,
+                at: own().next()?.at,
+                mass: own().map(|blob| blob.mass).sum(),
+            })
         };
         let mut ranking: Vec<_> = self.players.iter().filter_map(rank).collect();
         ranking.sort_by_key(|rank| std::cmp::Reverse(rank.mass));
@@ -209,12 +242,17 @@ impl Blob {
     }
 
     fn can_eat(&self, prey: &Blob) -> bool {
-        if self.player == prey.player { self.apart == 0 && prey.apart == 0 } else { 4 * self.mass >= 5 * prey.mass }
+        if self.player == prey.player {
+            self.apart == 0 && prey.apart == 0
+        } else {
+            4 * self.mass >= 5 * prey.mass
+        }
     }
 
     /// Heavy blobs are slow, and a new half shoots ahead.
     fn advance(&mut self) {
-        let speed = 45.0 / self.radius().sqrt() + 4.0 * f32::from(self.apart.saturating_sub(SPLIT_TICKS - 10));
+        let speed = 45.0 / self.radius().sqrt()
+            + 4.0 * f32::from(self.apart.saturating_sub(SPLIT_TICKS - 10));
         let (dx, dy) = (self.target.0 - self.at.0, self.target.1 - self.at.1);
         let share = speed / (dx * dx + dy * dy).sqrt().max(speed);
         self.at = (self.at.0 + dx * share, self.at.1 + dy * share);
@@ -222,13 +260,16 @@ impl Blob {
     }
 }
 
-/// A blob eats those whose centre it covers. Sorted by x, it need only look at its neighbours in the list.
+/// A blob eats those whose centre it covers. Sorted by x, it need only look at its neighbours in
+/// the list.
 fn collide(blobs: &mut Vec<Blob>) {
     blobs.sort_by_key(|blob| blob.at.0 as u32);
     for hunter in 0..blobs.len() {
         let blob = blobs[hunter];
         let first_from = |x: f32| blobs.partition_point(|other| other.at.0 < x.floor());
-        for prey in first_from(blob.at.0 - blob.radius())..first_from(blob.at.0 + blob.radius() + 1.0) {
+        for prey in
+            first_from(blob.at.0 - blob.radius())..first_from(blob.at.0 + blob.radius() + 1.0)
+        {
             if prey != hunter && blob.can_eat(&blobs[prey]) && blob.covers(blobs[prey].at) {
                 blobs[hunter].mass += std::mem::take(&mut blobs[prey].mass);
             }

@@ -1,4 +1,5 @@
-//! Crazy Eights. The first object is a lobby, which creates an object of the same program for each table.
+//! Crazy Eights. The first object is a lobby, which creates an object of the same program for each
+//! table.
 //!
 //! Only a closed network keeps hands secret. In an open one, anybody can read an object's state.
 
@@ -60,8 +61,16 @@ impl Cards {
     pub fn open_table(&mut self, name: String, seats: u8) -> Result<Address> {
         let host = caller();
         ensure!(matches!(self.role, Role::Lobby), "not_a_lobby", "this object is a table");
-        ensure!(self.listings.by_host().get(host).is_none(), "has_table", "close your other table first");
-        ensure!(self.listings.len() < TABLES_MAX, "full", "the lobby has room for {TABLES_MAX} tables");
+        ensure!(
+            self.listings.by_host().get(host).is_none(),
+            "has_table",
+            "close your other table first"
+        );
+        ensure!(
+            self.listings.len() < TABLES_MAX,
+            "full",
+            "the lobby has room for {TABLES_MAX} tables"
+        );
         let table = create(program(), (Some(Setup { host, name: name.clone(), seats }),))?;
         self.listings.insert(Listing { table, host, name, free_seats: seats - 1 });
         Ok(table)
@@ -70,7 +79,11 @@ impl Cards {
     /// A table reports its free seats, or `None` when it closes.
     #[mutator(11)]
     pub fn report(&mut self, free_seats: Option<u8>) -> Result<()> {
-        ensure!(self.listings.contains(caller()), "not_a_table", "only this lobby's tables report to it");
+        ensure!(
+            self.listings.contains(caller()),
+            "not_a_table",
+            "only this lobby's tables report to it"
+        );
         if let Some(free_seats) = free_seats {
             self.listings.update(caller(), |listing| listing.free_seats = free_seats);
         } else {
@@ -124,7 +137,11 @@ impl Cards {
     #[mutator(32)]
     pub fn close(&mut self) -> Result<()> {
         let (lobby, game) = self.table()?;
-        ensure!([game.host(), object()].contains(&caller()), "not_host", "only the host closes a table");
+        ensure!(
+            [game.host(), object()].contains(&caller()),
+            "not_host",
+            "only the host closes a table"
+        );
         destroy();
         call(lobby, REPORT, (None::<u8>,))
     }

@@ -1,4 +1,5 @@
-//! Play a card of the same suit or rank as the last, play an eight and name a suit, or draw. An empty hand wins.
+//! Play a card of the same suit or rank as the last, play an eight and name a suit, or draw. An
+//! empty hand wins.
 
 use smt_object::*;
 
@@ -67,8 +68,16 @@ impl Game {
     pub fn new(seats: u8) -> Result<Game> {
         ensure!((2..=5).contains(&seats), "bad_seats", "a table has 2 to 5 seats");
         let suits = [Suit::Clubs, Suit::Diamonds, Suit::Hearts, Suit::Spades];
-        let deck = suits.into_iter().flat_map(|suit| (1..=13).map(move |rank| Card { suit, rank })).collect();
-        Ok(Game { stage: Stage::Waiting { free_seats: seats }, players: Vec::new(), deck, discarded: Vec::new() })
+        let deck = suits
+            .into_iter()
+            .flat_map(|suit| (1..=13).map(move |rank| Card { suit, rank }))
+            .collect();
+        Ok(Game {
+            stage: Stage::Waiting { free_seats: seats },
+            players: Vec::new(),
+            deck,
+            discarded: Vec::new(),
+        })
     }
 
     pub fn host(&self) -> Address {
@@ -80,20 +89,34 @@ impl Game {
     }
 
     pub fn view(&self) -> View {
-        let seat =
-            |Player { user, name, hand }: &Player| Seat { user: *user, name: name.clone(), cards: hand.len() as u8 };
+        let seat = |Player { user, name, hand }: &Player| Seat {
+            user: *user,
+            name: name.clone(),
+            cards: hand.len() as u8,
+        };
         View { stage: self.stage, seats: self.players.iter().map(seat).collect() }
     }
 
     pub fn hand_of(&self, user: Address) -> Vec<Card> {
-        self.players.iter().find(|player| player.user == user).map_or_else(Vec::new, |player| player.hand.clone())
+        self.players
+            .iter()
+            .find(|player| player.user == user)
+            .map_or_else(Vec::new, |player| player.hand.clone())
     }
 
     pub fn sit(&mut self, user: Address, name: String) -> Result<()> {
         // A program could look at its cards, undo the call, and try again.
         ensure!(!user.is_object(), "not_a_key", "an object cannot take a seat");
-        ensure!((1..=16).contains(&name.chars().count()), "bad_name", "a name has 1 to 16 characters");
-        ensure!(self.players.iter().all(|player| player.user != user), "seated", "you already have a seat");
+        ensure!(
+            (1..=16).contains(&name.chars().count()),
+            "bad_name",
+            "a name has 1 to 16 characters"
+        );
+        ensure!(
+            self.players.iter().all(|player| player.user != user),
+            "seated",
+            "you already have a seat"
+        );
         ensure!(self.free_seats() > 0, "no_seat", "all seats are taken");
         self.players.push(Player { user, name, hand: Vec::new() });
         self.stage = match self.free_seats() - 1 {
@@ -111,7 +134,11 @@ impl Game {
         ensure!(self.players[seat].user == user, "not_your_turn", "it is not your turn");
         let (top, suit) = match action {
             Move::Play { card } => {
-                ensure!(card.suit == suit || card.rank == top.rank, "no_match", "match the suit or the rank");
+                ensure!(
+                    card.suit == suit || card.rank == top.rank,
+                    "no_match",
+                    "match the suit or the rank"
+                );
                 (self.put_on(top, seat, card)?, card.suit)
             }
             Move::Eight { of, wish } => (self.put_on(top, seat, Card { suit: of, rank: 8 })?, wish),

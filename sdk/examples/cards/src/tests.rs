@@ -26,10 +26,18 @@ fn players_see_and_play_only_their_own_cards() {
     let [ann, bob, eve] = [ANN, BOB, EVE].map(|user| hand(&mut table, user));
     assert_eq!([ann.len(), bob.len(), eve.len()], [5, 5, 0]);
     assert!(ann.iter().all(|card| !bob.contains(card)));
-    let Stage::Playing { top, .. } = table.get(|table| table.view()).unwrap().stage else { panic!("not dealt") };
-    assert_eq!(table.by(ANN, |table| table.play(Move::Play { card: top })).unwrap_err().kind, "not_your_card");
+    let Stage::Playing { top, .. } = table.get(|table| table.view()).unwrap().stage else {
+        panic!("not dealt")
+    };
+    assert_eq!(
+        table.by(ANN, |table| table.play(Move::Play { card: top })).unwrap_err().kind,
+        "not_your_card"
+    );
     let card = *ann.iter().find(|card| card.suit != top.suit && card.rank != top.rank).unwrap();
-    assert_eq!(table.by(ANN, |table| table.play(Move::Play { card })).unwrap_err().kind, "no_match");
+    assert_eq!(
+        table.by(ANN, |table| table.play(Move::Play { card })).unwrap_err().kind,
+        "no_match"
+    );
     assert_eq!(table.by(BOB, |table| table.play(Move::Draw)).unwrap_err().kind, "not_your_turn");
     assert_eq!(table.by(EVE, |table| table.sit("Eve".into())).unwrap_err().kind, "no_seat");
     assert_eq!(table.by(lobby, |table| table.sit("Bot".into())).unwrap_err().kind, "not_a_key");
@@ -40,7 +48,10 @@ fn games_end_with_an_empty_hand() {
     for seed in 0..20 {
         let (mut table, _) = table(seed);
         for player in [ANN, BOB].repeat(500) {
-            let Stage::Playing { top, suit, .. } = table.get(|table| table.view()).unwrap().stage else { break };
+            let Stage::Playing { top, suit, .. } = table.get(|table| table.view()).unwrap().stage
+            else {
+                break;
+            };
             let fits = |card: &Card| card.suit == suit || [8, top.rank].contains(&card.rank);
             let action = match hand(&mut table, player).into_iter().find(fits) {
                 Some(Card { rank: 8, suit: of }) => Move::Eight { of, wish: suit },
@@ -50,7 +61,10 @@ fn games_end_with_an_empty_hand() {
             table.by(player, |table| table.play(action)).unwrap();
         }
         let View { stage, seats } = table.get(|table| table.view()).unwrap();
-        assert!(matches!(stage, Stage::Over { winner } if seats[usize::from(winner)].cards == 0), "seed {seed}");
+        assert!(
+            matches!(stage, Stage::Over { winner } if seats[usize::from(winner)].cards == 0),
+            "seed {seed}"
+        );
     }
 }
 
@@ -66,9 +80,15 @@ fn an_abandoned_table_deletes_itself() {
 #[test]
 fn the_lobby_lists_one_valid_table_for_each_host() {
     let mut lobby = Local::<Cards>::new(ANN);
-    assert_eq!(lobby.by(ANN, |lobby| lobby.open_table("Ann".into(), 0)).unwrap_err().kind, "bad_seats");
+    assert_eq!(
+        lobby.by(ANN, |lobby| lobby.open_table("Ann".into(), 0)).unwrap_err().kind,
+        "bad_seats"
+    );
     lobby.by(ANN, |lobby| lobby.open_table("Ann".into(), 3)).unwrap();
-    assert_eq!(lobby.by(ANN, |lobby| lobby.open_table("Ann".into(), 3)).unwrap_err().kind, "has_table");
+    assert_eq!(
+        lobby.by(ANN, |lobby| lobby.open_table("Ann".into(), 3)).unwrap_err().kind,
+        "has_table"
+    );
     assert_eq!(lobby.by(EVE, |lobby| lobby.report(None)).unwrap_err().kind, "not_a_table");
     assert_eq!(lobby.get(|lobby| lobby.tables())[0].free_seats, 2);
 }
@@ -76,6 +96,7 @@ fn the_lobby_lists_one_valid_table_for_each_host() {
 #[test]
 #[ignore = "needs smt-node"]
 fn the_real_module_opens_a_table() {
-    let (table, _fuel) = Local::<Cards>::new(user(9)).dry_run::<Address>(ANN, 10, ("Ann".to_owned(), 2u8));
+    let (table, _fuel) =
+        Local::<Cards>::new(user(9)).dry_run::<Address>(ANN, 10, ("Ann".to_owned(), 2u8));
     assert!(table.unwrap().is_object());
 }

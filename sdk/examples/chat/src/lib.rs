@@ -1,6 +1,7 @@
 //! A chat with public and private channels.
 //!
-//! Only a closed network keeps a private channel secret. In an open one, anybody can read an object's state.
+//! Only a closed network keeps a private channel secret. In an open one, anybody can read an
+//! object's state.
 
 use smt_object::*;
 
@@ -86,10 +87,15 @@ impl Chat {
     pub fn typing(&self, channel: String) -> Result<Vec<User>> {
         let Channel { is_private, .. } = self.open(&channel)?;
         // Clients set their own activity, so a stranger can claim to type anywhere.
-        let may_type = |user: &Address| !is_private || self.members.contains(&(*user, channel.clone()));
+        let may_type =
+            |user: &Address| !is_private || self.members.contains(&(*user, channel.clone()));
         let online = self.presence.iter().take(ONLINE_MAX);
         let typing = online.filter(|(_, activity)| activity.typing_in.as_ref() == Some(&channel));
-        Ok(typing.map(|(address, _)| address).filter(may_type).map(|address| self.user(address)).collect())
+        Ok(typing
+            .map(|(address, _)| address)
+            .filter(may_type)
+            .map(|address| self.user(address))
+            .collect())
     }
 
     #[getter(6)]
@@ -97,11 +103,16 @@ impl Chat {
         self.user(caller())
     }
 
-    /// Public and private channels share their names, so `name_taken` reveals that a name is in use.
+    /// Public and private channels share their names, so `name_taken` reveals that a name is in
+    /// use.
     #[mutator(10)]
     pub fn create_channel(&mut self, name: String, is_private: bool) -> Result<()> {
         let is_plain = name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
-        ensure!(is_plain && (1..=32).contains(&name.len()), "bad_name", "use 1 to 32 of a-z, 0-9 and -");
+        ensure!(
+            is_plain && (1..=32).contains(&name.len()),
+            "bad_name",
+            "use 1 to 32 of a-z, 0-9 and -"
+        );
         ensure!(!self.channels.contains(&name), "name_taken", "the name {name} is taken");
         if is_private {
             self.members.insert(&(caller(), name.clone()), &());
@@ -113,7 +124,11 @@ impl Chat {
     /// Any member of a private channel can add another.
     #[mutator(11)]
     pub fn invite(&mut self, channel: String, user: Address) -> Result<()> {
-        ensure!(self.open(&channel)?.is_private, "public_channel", "a public channel needs no invitation");
+        ensure!(
+            self.open(&channel)?.is_private,
+            "public_channel",
+            "a public channel needs no invitation"
+        );
         self.members.insert(&(user, channel), &());
         Ok(())
     }
@@ -126,7 +141,11 @@ impl Chat {
 
     #[mutator(13)]
     pub fn set_name(&mut self, name: String) -> Result<()> {
-        ensure!((1..=24).contains(&name.trim().chars().count()), "bad_name", "a name has 1 to 24 characters");
+        ensure!(
+            (1..=24).contains(&name.trim().chars().count()),
+            "bad_name",
+            "a name has 1 to 24 characters"
+        );
         self.names.insert(&caller(), &name.trim().to_owned());
         Ok(())
     }
@@ -135,7 +154,11 @@ impl Chat {
     #[mutator(14)]
     pub fn remove_member(&mut self, channel: String, user: Address) -> Result<()> {
         let creator = self.open(&channel)?.creator;
-        ensure!([user, creator].contains(&caller()), "not_creator", "only the channel's creator removes others");
+        ensure!(
+            [user, creator].contains(&caller()),
+            "not_creator",
+            "only the channel's creator removes others"
+        );
         self.members.remove(&(user, channel));
         Ok(())
     }
@@ -145,10 +168,13 @@ impl Chat {
     pub fn import_history(&mut self, messages: Vec<Message>) -> Result<()> {
         ensure!(caller() == owner(), "not_owner", "only the chat's owner imports messages");
         ensure!(messages.len() <= 100, "too_many", "import at most 100 messages at a time");
-        messages.into_iter().try_for_each(|message| self.add(Message { id: 0, ..message }).map(drop))
+        messages
+            .into_iter()
+            .try_for_each(|message| self.add(Message { id: 0, ..message }).map(drop))
     }
 
-    /// On a network with prices, this user gets a rate of the chat's gas that strangers cannot use up.
+    /// On a network with prices, this user gets a rate of the chat's gas that strangers cannot use
+    /// up.
     #[mutator(20)]
     pub fn sponsor(&mut self, user: Address) -> Result<()> {
         ensure!(caller() == owner(), "not_owner", "only the chat's owner sponsors users");
@@ -164,18 +190,26 @@ impl Chat {
         Ok(())
     }
 
-    /// The channel, if the caller may use it. Only a private one asks who that is, so all readers of a public
-    /// channel share one evaluation.
+    /// The channel, if the caller may use it. Only a private one asks who that is, so all readers
+    /// of a public channel share one evaluation.
     fn open(&self, name: &String) -> Result<Channel> {
-        let may_use = |channel: &Channel| !channel.is_private || self.members.contains(&(caller(), name.clone()));
+        let may_use = |channel: &Channel| {
+            !channel.is_private || self.members.contains(&(caller(), name.clone()))
+        };
         let channel = self.channels.get(name).filter(may_use);
-        channel.ok_or_else(|| Refusal::new("no_such_channel", "this channel does not exist, or is private"))
+        channel.ok_or_else(|| {
+            Refusal::new("no_such_channel", "this channel does not exist, or is private")
+        })
     }
 
     fn add(&mut self, message: Message) -> Result<u64> {
         self.open(&message.channel)?;
         ensure!(!message.text.trim().is_empty(), "empty", "a message needs a text");
-        ensure!(message.text.len() <= TEXT_BYTES_MAX, "too_long", "a message has at most {TEXT_BYTES_MAX} bytes");
+        ensure!(
+            message.text.len() <= TEXT_BYTES_MAX,
+            "too_long",
+            "a message has at most {TEXT_BYTES_MAX} bytes"
+        );
         Ok(self.messages.insert(message))
     }
 

@@ -34,9 +34,14 @@ fn pages_have_the_messages_of_one_channel_newest_first() {
         chat.by(BOB, |chat| chat.post("deal".into(), text.into())).unwrap();
     }
     let new = chat.get(|chat| chat.messages("deal".into(), PageRange::first(2))).unwrap();
-    let old =
-        chat.get(|chat| chat.messages("deal".into(), PageRange { after: new.next, ..PageRange::first(2) })).unwrap();
-    assert!(new.items.iter().chain(&old.items).map(|message| &message.text).eq(["three", "two", "one"]));
+    let old = chat
+        .get(|chat| {
+            chat.messages("deal".into(), PageRange { after: new.next, ..PageRange::first(2) })
+        })
+        .unwrap();
+    assert!(
+        new.items.iter().chain(&old.items).map(|message| &message.text).eq(["three", "two", "one"])
+    );
     assert_eq!(old.next, None);
 }
 
@@ -48,14 +53,23 @@ fn only_members_use_a_private_channel() {
     assert!(chat.get_as(BOB, list).is_empty());
     assert_eq!(refusal(chat.get_as(BOB, read)), "no_such_channel");
     assert_eq!(refusal(chat.get_as(BOB, |chat| chat.typing("deals".into()))), "no_such_channel");
-    assert_eq!(refusal(chat.by(BOB, |chat| chat.post("deals".into(), "hi".into()))), "no_such_channel");
+    assert_eq!(
+        refusal(chat.by(BOB, |chat| chat.post("deals".into(), "hi".into()))),
+        "no_such_channel"
+    );
     assert_eq!(refusal(chat.by(BOB, |chat| chat.invite("deals".into(), BOB))), "no_such_channel");
-    assert_eq!(refusal(chat.by(BOB, |chat| chat.create_channel("deals".into(), true))), "name_taken");
+    assert_eq!(
+        refusal(chat.by(BOB, |chat| chat.create_channel("deals".into(), true))),
+        "name_taken"
+    );
 
     chat.by(ANN, |chat| chat.invite("deals".into(), BOB)).unwrap();
     assert_eq!(chat.get_as(BOB, list), ["deals"]);
     assert_eq!(chat.get_as(BOB, read).unwrap().items[0].text, "a secret");
-    assert_eq!(refusal(chat.by(BOB, |chat| chat.remove_member("deals".into(), ANN))), "not_creator");
+    assert_eq!(
+        refusal(chat.by(BOB, |chat| chat.remove_member("deals".into(), ANN))),
+        "not_creator"
+    );
     chat.by(ANN, |chat| chat.remove_member("deals".into(), BOB)).unwrap();
     assert_eq!(refusal(chat.get_as(BOB, read)), "no_such_channel");
 }
@@ -79,7 +93,11 @@ fn users_are_online_and_typing_until_they_leave() {
     chat.by(ANN, |chat| chat.set_name("Ann".into())).unwrap();
     chat.join(ANN, 1, Activity { typing_in: Some("deals".into()) }).unwrap();
     assert_eq!(chat.get(|chat| chat.online())[0].name, "Ann");
-    assert_eq!(["deals", "general"].map(|at| chat.get_as(ANN, |chat| chat.typing(at.into())).unwrap().len()), [1, 0]);
+    assert_eq!(
+        ["deals", "general"]
+            .map(|at| chat.get_as(ANN, |chat| chat.typing(at.into())).unwrap().len()),
+        [1, 0]
+    );
     chat.leave(ANN, 1);
     assert!(chat.get(|chat| chat.online()).is_empty());
 }
@@ -87,9 +105,15 @@ fn users_are_online_and_typing_until_they_leave() {
 #[test]
 fn bad_input_is_refused() {
     let mut chat = chat();
-    assert_eq!(refusal(chat.by(BOB, |chat| chat.post("general".into(), "x".repeat(1_001)))), "too_long");
+    assert_eq!(
+        refusal(chat.by(BOB, |chat| chat.post("general".into(), "x".repeat(1_001)))),
+        "too_long"
+    );
     assert_eq!(refusal(chat.by(BOB, |chat| chat.post("general".into(), " ".into()))), "empty");
-    assert_eq!(refusal(chat.by(BOB, |chat| chat.create_channel("Two words".into(), false))), "bad_name");
+    assert_eq!(
+        refusal(chat.by(BOB, |chat| chat.create_channel("Two words".into(), false))),
+        "bad_name"
+    );
     assert_eq!(refusal(chat.by(BOB, |chat| chat.import_history(Vec::new()))), "not_owner");
 }
 
@@ -100,7 +124,8 @@ fn a_page_of_the_longest_messages_fits_its_fuel() {
     for _ in 0..=100 {
         chat.by(BOB, |chat| chat.post("general".into(), "aaü".repeat(TEXT_BYTES_MAX / 4))).unwrap();
     }
-    let (page, _fuel) = chat.dry_run::<Page<Message>>(BOB, 3, ("general".to_owned(), PageRange::first(100)));
+    let (page, _fuel) =
+        chat.dry_run::<Page<Message>>(BOB, 3, ("general".to_owned(), PageRange::first(100)));
     assert_eq!(page.unwrap().items.len(), 100);
 }
 

@@ -1,13 +1,14 @@
 use smt_object::*;
 
-/// Holds a buyer's money until the buyer releases it to the seller. After the deadline it goes back by itself.
-/// The network's fee comes out of the price, so that no deal spends the money of another.
-/// Trust only a sealed one: otherwise its owner can replace this program.
+/// Holds a buyer's money until the buyer releases it to the seller. After the deadline it goes back
+/// by itself. The network's fee comes out of the price, so that no deal spends the money of
+/// another. Trust only a sealed one: otherwise its owner can replace this program.
 #[shared_object]
 pub struct Escrow {
     deals: List<Deal>,
-    /// Padding that keeps room for ten payments to objects. Such a payment removes it, and every call that stores more has to put it back.
-    /// So strangers who fill the storage with deals cannot lock the money in.
+    /// Padding that keeps room for ten payments to objects. Such a payment removes it, and every
+    /// call that stores more has to put it back. So strangers who fill the storage with deals
+    /// cannot lock the money in.
     spare: List<Bytes>,
 }
 
@@ -34,24 +35,41 @@ pub enum Stage {
 impl Escrow {
     #[getter(1)]
     pub fn deal(&self, number: u32) -> Result<Deal> {
-        self.deals.get(number).ok_or_else(|| Refusal::new("no_deal", format!("there is no deal {number}")))
+        self.deals
+            .get(number)
+            .ok_or_else(|| Refusal::new("no_deal", format!("there is no deal {number}")))
     }
 
-    /// The buyer opens a deal. Returns its number: pay the price to this object with the number as the memo.
+    /// The buyer opens a deal. Returns its number: pay the price to this object with the number as
+    /// the memo.
     #[mutator(2)]
     pub fn open(&mut self, seller: Address, price: u64, seconds: u32) -> Result<u32> {
         ensure!(seconds <= 30 * 86_400, "too_long", "a deal lasts 30 days at most");
         let deadline = now() + u64::from(seconds) * 1000;
         self.keep_spare();
-        Ok(self.deals.push(&Deal { buyer: caller(), seller, price, deadline, stage: Stage::Open, refund: 0 }))
+        Ok(self.deals.push(&Deal {
+            buyer: caller(),
+            seller,
+            price,
+            deadline,
+            stage: Stage::Open,
+            refund: 0,
+        }))
     }
 
     /// Takes the price of the deal that the memo names.
     #[receiver(3)]
     pub fn paid(&mut self, payment: Payment) -> Result<()> {
-        let number = payment.memo.parse().map_err(|_| Refusal::new("no_deal", "the memo is no deal's number"))?;
+        let number = payment
+            .memo
+            .parse()
+            .map_err(|_| Refusal::new("no_deal", "the memo is no deal's number"))?;
         let deal = self.deal(number)?;
-        ensure!(deal.stage == Stage::Open && now() < deal.deadline, "not_open", "the deal takes no money any more");
+        ensure!(
+            deal.stage == Stage::Open && now() < deal.deadline,
+            "not_open",
+            "the deal takes no money any more"
+        );
         ensure!(caller() == deal.buyer, "not_buyer", "only the buyer pays");
         ensure!(payment.amount == deal.price, "wrong_amount", "the price is {}", deal.price);
         self.keep_spare();
@@ -72,7 +90,11 @@ impl Escrow {
     #[mutator(5)]
     pub fn refund(&mut self, number: u32) -> Result<()> {
         let deal = self.deal(number)?;
-        ensure!(caller() == deal.seller || now() >= deal.deadline, "too_early", "the deadline has not come");
+        ensure!(
+            caller() == deal.seller || now() >= deal.deadline,
+            "too_early",
+            "the deadline has not come"
+        );
         self.close(number, deal.buyer, Stage::Refunded, deal)
     }
 
@@ -89,12 +111,17 @@ impl Escrow {
         Ok(())
     }
 
-    /// If the payee has refused the money, the deal holds it again, less the fee. What a seller refuses is refunded at the deadline.
-    /// This cannot fail, because a scheduled call takes less room than the payment has just freed.
+    /// If the payee has refused the money, the deal holds it again, less the fee. What a seller
+    /// refuses is refunded at the deadline. This cannot fail, because a scheduled call takes less
+    /// room than the payment has just freed.
     #[reply(6)]
     fn closed(&mut self, reply: Result<()>, number: u32) {
         if let (Err(_), Some(deal)) = (reply, self.deals.get(number)) {
-            let refund = if deal.stage == Stage::Released { schedule(deal.deadline, 5, (number,)) } else { 0 };
+            let refund = if deal.stage == Stage::Released {
+                schedule(deal.deadline, 5, (number,))
+            } else {
+                0
+            };
             self.deals.set(number, &Deal { stage: Stage::Paid, refund, price: amount(), ..deal });
         }
     }

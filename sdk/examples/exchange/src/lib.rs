@@ -1,13 +1,15 @@
 use smt_object::*;
 
-/// Swaps two tokens of any shards at a price that keeps the product of its reserves, less a fee of 0.3% for its owner.
+/// Swaps two tokens of any shards at a price that keeps the product of its reserves, less a fee of
+/// 0.3% for its owner.
 #[shared_object]
 pub struct Exchange {
     tokens: [Address; 2],
     reserves: [u64; 2],
     /// Payouts that a token has refused, by trader and token.
     owed: Map<(Address, Address), u64>,
-    /// Padding that keeps room for ten payouts. Claiming and closing remove it, and a swap has to put it back.
+    /// Padding that keeps room for ten payouts. Claiming and closing remove it, and a swap has to
+    /// put it back.
     spare: List<Bytes>,
 }
 
@@ -15,7 +17,11 @@ pub struct Exchange {
 impl Exchange {
     #[init]
     fn init(&mut self, one: Address, other: Address) -> Result<()> {
-        ensure!(one != other && one.is_object() && other.is_object(), "bad_tokens", "name two different tokens");
+        ensure!(
+            one != other && one.is_object() && other.is_object(),
+            "bad_tokens",
+            "name two different tokens"
+        );
         self.tokens = [one, other];
         Ok(())
     }
@@ -25,13 +31,19 @@ impl Exchange {
         [0, 1].map(|side| (self.tokens[side], self.reserves[side]))
     }
 
-    /// How many of the other token this amount buys now. The result is always less than the reserve.
+    /// How many of the other token this amount buys now. The result is always less than the
+    /// reserve.
     #[getter(2)]
     pub fn quote(&self, token: Address, amount: u64) -> Result<u64> {
         let side = self.side(token)?;
-        ensure!(!self.reserves.contains(&0), "no_reserves", "the exchange is closed until it has both tokens");
+        ensure!(
+            !self.reserves.contains(&0),
+            "no_reserves",
+            "the exchange is closed until it has both tokens"
+        );
         let net = u128::from(amount) * 997 / 1000;
-        Ok((net * u128::from(self.reserves[1 - side]) / (net + u128::from(self.reserves[side]))) as u64)
+        Ok((net * u128::from(self.reserves[1 - side]) / (net + u128::from(self.reserves[side])))
+            as u64)
     }
 
     #[getter(3)]
@@ -39,15 +51,22 @@ impl Exchange {
         self.owed.get(&(trader, token)).unwrap_or(0)
     }
 
-    /// A token calls this for `transfer_and_call`. The memo is the least amount that the trader accepts, or `reserve` for the owner's deposit.
+    /// A token calls this for `transfer_and_call`. The memo is the least amount that the trader
+    /// accepts, or `reserve` for the owner's deposit.
     #[mutator(1000)]
     pub fn receive(&mut self, from: Address, amount: u64, memo: String) -> Result<()> {
         // Anybody can call this method and claim anything, so only our two tokens count.
         let side = self.side(caller())?;
         if memo == "reserve" {
-            ensure!(from == owner() && self.reserves[side] == 0, "not_allowed", "the owner deposits each token once");
+            ensure!(
+                from == owner() && self.reserves[side] == 0,
+                "not_allowed",
+                "the owner deposits each token once"
+            );
         } else {
-            let least: u64 = memo.parse().map_err(|_| Refusal::new("bad_memo", "name the least that you accept"))?;
+            let least: u64 = memo
+                .parse()
+                .map_err(|_| Refusal::new("bad_memo", "name the least that you accept"))?;
             let bought = self.quote(caller(), amount)?;
             ensure!(bought >= least.max(1), "price_moved", "{amount} buys only {bought} now");
             self.reserves[1 - side] -= bought;

@@ -37,7 +37,9 @@ fn receive(
     amount: u64,
     memo: &str,
 ) -> Result<(), String> {
-    exchange.by(token, |exchange| exchange.receive(from, amount, memo.into())).map_err(|refusal| refusal.kind)
+    exchange
+        .by(token, |exchange| exchange.receive(from, amount, memo.into()))
+        .map_err(|refusal| refusal.kind)
 }
 
 fn with_reserves(gold: u64, silver: u64) -> Local<Exchange> {
@@ -78,7 +80,10 @@ fn a_payout_that_fails_stays_owed_until_a_claim_succeeds() {
         assert_eq!(exchange.get(|exchange| exchange.owed(ANN, SILVER)), 3_626);
         exchange.by(ANN, |exchange| exchange.claim(SILVER, BOB)).unwrap();
         for claimant in [ANN, BOB] {
-            assert_eq!(exchange.by(claimant, |exchange| exchange.claim(SILVER, BOB)).unwrap_err().kind, "nothing_owed");
+            assert_eq!(
+                exchange.by(claimant, |exchange| exchange.claim(SILVER, BOB)).unwrap_err().kind,
+                "nothing_owed"
+            );
         }
     }
     assert_eq!(payouts(&mut exchange, SILVER), [(BOB, 3_626)]);

@@ -1,7 +1,8 @@
 use smt_object::*;
 
-/// Content that never changes, numbered by the ordinal of the call that has inscribed it. Its holder can give it away or sell it.
-/// Trust only a sealed one: otherwise its owner can replace this program.
+/// Content that never changes, numbered by the ordinal of the call that has inscribed it. Its
+/// holder can give it away or sell it. Trust only a sealed one: otherwise its owner can replace
+/// this program.
 #[shared_object]
 pub struct Inscriptions {
     inscriptions: Table<Inscription>,
@@ -9,7 +10,8 @@ pub struct Inscriptions {
     contents: Map<u64, Bytes>,
     /// Money that a seller has refused, which only an object can do.
     owed: Map<Address, u64>,
-    /// Padding that keeps room for ten payments to objects. `collect` removes it, and every call that stores more has to put it back.
+    /// Padding that keeps room for ten payments to objects. `collect` removes it, and every call
+    /// that stores more has to put it back.
     spare: List<Bytes>,
     /// An inscription is new, has a new holder or has a new price.
     changed: Event<Inscription>,
@@ -53,21 +55,34 @@ impl Inscriptions {
     #[mutator(5)]
     pub fn inscribe(&mut self, content: Bytes) -> Result<u64> {
         let number = ordinal();
-        ensure!((1..=60 << 10).contains(&content.len()), "bad_length", "an inscription has from 1 byte to 60 KiB");
+        ensure!(
+            (1..=60 << 10).contains(&content.len()),
+            "bad_length",
+            "an inscription has from 1 byte to 60 KiB"
+        );
         // An object can call this method twice in one operation, and so with one ordinal.
-        ensure!(!self.inscriptions.contains(number), "taken", "one operation makes only one inscription");
+        ensure!(
+            !self.inscriptions.contains(number),
+            "taken",
+            "one operation makes only one inscription"
+        );
         self.keep_spare();
         self.contents.insert(&number, &content);
         self.store(Inscription { number, author: caller(), holder: caller(), price: None });
         Ok(number)
     }
 
-    /// Offers an inscription for sale, or without `proceeds` ends the offer. The holder will get exactly `proceeds`.
+    /// Offers an inscription for sale, or without `proceeds` ends the offer. The holder will get
+    /// exactly `proceeds`.
     #[mutator(6)]
     pub fn offer(&mut self, number: u64, proceeds: Option<u64>) -> Result<()> {
         let inscription = self.callers(number)?;
         if let Some(proceeds) = proceeds {
-            ensure!((1..=u64::MAX - fee()).contains(&proceeds), "bad_price", "nobody can pay {proceeds} and the fee");
+            ensure!(
+                (1..=u64::MAX - fee()).contains(&proceeds),
+                "bad_price",
+                "nobody can pay {proceeds} and the fee"
+            );
             self.keep_spare();
         }
         self.store(Inscription { price: proceeds.map(|proceeds| proceeds + fee()), ..inscription });
@@ -78,7 +93,9 @@ impl Inscriptions {
     #[mutator(7, payable)]
     pub fn buy(&mut self, number: u64) -> Result<()> {
         let inscription = self.inscription(number)?;
-        let price = inscription.price.ok_or_else(|| Refusal::new("not_for_sale", "the inscription is not for sale"))?;
+        let price = inscription
+            .price
+            .ok_or_else(|| Refusal::new("not_for_sale", "the inscription is not for sale"))?;
         ensure!(amount() == price, "wrong_price", "the price is {price}");
         let seller = inscription.holder;
         if seller.is_object() {
@@ -116,7 +133,8 @@ impl Inscriptions {
         }
     }
 
-    /// The sale stands even if the money comes back. This cannot fail, because a debt takes less room than the payment has just freed.
+    /// The sale stands even if the money comes back. This cannot fail, because a debt takes less
+    /// room than the payment has just freed.
     #[reply(10)]
     fn paid_out(&mut self, _reply: Result<()>, seller: Address) {
         if amount() > 0 {

@@ -26,7 +26,12 @@ fn offered_by(seller: Address) -> (Local<Inscriptions>, u64) {
     (market, number)
 }
 
-fn buy(market: &mut Local<Inscriptions>, buyer: Address, amount: u64, number: u64) -> Result<(), String> {
+fn buy(
+    market: &mut Local<Inscriptions>,
+    buyer: Address,
+    amount: u64,
+    number: u64,
+) -> Result<(), String> {
     market.by_paying(buyer, amount, |market| market.buy(number)).map_err(|refusal| refusal.kind)
 }
 
@@ -40,17 +45,26 @@ fn the_first_buyer_gets_it_and_the_seller_gets_the_price() {
     assert_eq!(buy(&mut market, CAT, 103, number).unwrap_err(), "not_for_sale");
     assert_eq!((market.paid(), market.balance()), (&[(ANN, 100)][..], 0));
     let held = |holder| market.get(|market| market.held_by(holder, PageRange::first(10))).items;
-    assert_eq!((held(ANN), held(BOB)), (vec![], vec![Inscription { number, author: ANN, holder: BOB, price: None }]));
+    assert_eq!(
+        (held(ANN), held(BOB)),
+        (vec![], vec![Inscription { number, author: ANN, holder: BOB, price: None }])
+    );
     assert_eq!(market.get(|market| market.content(number)).unwrap(), b"a poem");
 }
 
 #[test]
 fn only_the_holder_offers_or_gives_and_a_gift_ends_the_offer() {
     let (mut market, number) = offered_by(ANN);
-    assert_eq!(market.by(BOB, |market| market.offer(number, Some(1))).unwrap_err().kind, "not_holder");
+    assert_eq!(
+        market.by(BOB, |market| market.offer(number, Some(1))).unwrap_err().kind,
+        "not_holder"
+    );
     assert_eq!(market.by(BOB, |market| market.give(number, BOB)).unwrap_err().kind, "not_holder");
     for proceeds in [0, u64::MAX] {
-        assert_eq!(market.by(ANN, |market| market.offer(number, Some(proceeds))).unwrap_err().kind, "bad_price");
+        assert_eq!(
+            market.by(ANN, |market| market.offer(number, Some(proceeds))).unwrap_err().kind,
+            "bad_price"
+        );
     }
     market.by(ANN, |market| market.give(number, CAT)).unwrap();
     assert_eq!(buy(&mut market, BOB, 103, number).unwrap_err(), "not_for_sale");
@@ -59,7 +73,8 @@ fn only_the_holder_offers_or_gives_and_a_gift_ends_the_offer() {
 #[test]
 fn one_ordinal_numbers_one_inscription() {
     let (mut market, first) = offered_by(ANN);
-    let twice = market.by(gallery(), |market| market.inscribe(vec![1]).and_then(|_| market.inscribe(vec![2])));
+    let twice = market
+        .by(gallery(), |market| market.inscribe(vec![1]).and_then(|_| market.inscribe(vec![2])));
     assert_eq!(twice.unwrap_err().kind, "taken");
     assert!(market.by(BOB, |market| market.inscribe(vec![1; 60 << 10])).unwrap() > first);
 }

@@ -21,8 +21,9 @@ impl Passkey {
 
     fn approve(&self, object: Address, device: Address, origin: &str, flags: u8) -> Assertion {
         let challenge = base64url(&sha256(&[object.0, device.0].concat()));
-        let client_data =
-            format!(r#"{{"type":"webauthn.get","challenge":"{challenge}","origin":"{origin}","crossOrigin":false}}"#);
+        let client_data = format!(
+            r#"{{"type":"webauthn.get","challenge":"{challenge}","origin":"{origin}","crossOrigin":false}}"#
+        );
         let authenticator_data = [&sha256(b"example.org")[..], &[flags, 0, 0, 0, 0]].concat();
         let signed = [&authenticator_data[..], &sha256(client_data.as_bytes())].concat();
         let signature = self.0.sign(&SystemRandom::new(), &signed).unwrap().as_ref().to_vec();
@@ -37,8 +38,14 @@ fn registered() -> (Local<Accounts>, Passkey) {
     (accounts, passkey)
 }
 
-fn sign_in(accounts: &mut Local<Accounts>, device: Address, assertion: &Assertion) -> std::result::Result<(), String> {
-    accounts.by(device, |accounts| accounts.sign_in(ID.into(), assertion.clone())).map_err(|refusal| refusal.kind)
+fn sign_in(
+    accounts: &mut Local<Accounts>,
+    device: Address,
+    assertion: &Assertion,
+) -> std::result::Result<(), String> {
+    accounts
+        .by(device, |accounts| accounts.sign_in(ID.into(), assertion.clone()))
+        .map_err(|refusal| refusal.kind)
 }
 
 #[test]
@@ -67,13 +74,17 @@ fn an_assertion_holds_only_for_its_passkey_device_object_and_site() {
     ] {
         assert_eq!(sign_in(&mut accounts, THIEF, &assertion).unwrap_err(), "bad_assertion");
     }
-    let takeover = accounts.by(THIEF, |accounts| accounts.register(ID.into(), vec![4; 65], SITE.into()));
+    let takeover =
+        accounts.by(THIEF, |accounts| accounts.register(ID.into(), vec![4; 65], SITE.into()));
     assert_eq!(takeover.unwrap_err().kind, "taken");
 }
 
 #[test]
 fn challenges_are_encoded_as_rfc_4648_says() {
-    assert_eq!([&b"f"[..], b"fo", b"foobar", &[0xfb, 0xff]].map(base64url), ["Zg", "Zm8", "Zm9vYmFy", "-_8"]);
+    assert_eq!(
+        [&b"f"[..], b"fo", b"foobar", &[0xfb, 0xff]].map(base64url),
+        ["Zg", "Zm8", "Zm9vYmFy", "-_8"]
+    );
 }
 
 #[test]
@@ -82,5 +93,8 @@ fn the_real_module_signs_in_with_a_twentieth_of_its_fuel() {
     let (accounts, passkey) = registered();
     let assertion = passkey.approve(accounts.address(), PHONE, SITE, VERIFIED);
     let (outcome, fuel) = accounts.dry_run::<()>(PHONE, 2, (ID.to_vec(), assertion));
-    assert!(outcome.is_ok() && fuel < smt_object::test::limits::FUEL_MAX / 20, "{outcome:?} with {fuel} fuel");
+    assert!(
+        outcome.is_ok() && fuel < smt_object::test::limits::FUEL_MAX / 20,
+        "{outcome:?} with {fuel} fuel"
+    );
 }

@@ -1,6 +1,7 @@
 //! A work queue with leases, retries and dead letters.
 //!
-//! A job may run more than once, because its worker can die at any moment. It is completed at most once.
+//! A job may run more than once, because its worker can die at any moment. It is completed at most
+//! once.
 
 use smt_object::*;
 
@@ -10,8 +11,8 @@ const RESULT_BYTES_MAX: usize = 1 << 10;
 const LEASE_MS_MAX: u32 = 3_600_000;
 /// The results of this many jobs stay readable.
 const DONE_KEPT: u64 = 10_000;
-/// An object's state has at most 256 MiB, and a byte counts 1.5 times. Refusing jobs well before that leaves room
-/// to finish those that were accepted.
+/// An object's state has at most 256 MiB, and a byte counts 1.5 times. Refusing jobs well before
+/// that leaves room to finish those that were accepted.
 const CAPACITY: u64 = 128 << 20;
 /// What a job takes of the capacity beside its payload.
 const JOB_BYTES: u64 = 2 << 10;
@@ -90,7 +91,9 @@ impl Queue {
     #[getter(4)]
     pub fn job(&self, id: u64) -> Result<Job> {
         self.check_user()?;
-        self.jobs.get(id).ok_or_else(|| Refusal::new("no_such_job", "this job does not exist, or no longer"))
+        self.jobs
+            .get(id)
+            .ok_or_else(|| Refusal::new("no_such_job", "this job does not exist, or no longer"))
     }
 
     /// Newest first.
@@ -111,11 +114,26 @@ impl Queue {
     #[mutator(10)]
     pub fn submit(&mut self, payload: Bytes, delay_ms: u32) -> Result<u64> {
         self.check_user()?;
-        ensure!(payload.len() <= PAYLOAD_BYTES_MAX, "too_long", "a payload has at most {PAYLOAD_BYTES_MAX} bytes");
-        ensure!(self.has_room(), "full", "the queue is full; wait for the workers, or discard dead letters");
+        ensure!(
+            payload.len() <= PAYLOAD_BYTES_MAX,
+            "too_long",
+            "a payload has at most {PAYLOAD_BYTES_MAX} bytes"
+        );
+        ensure!(
+            self.has_room(),
+            "full",
+            "the queue is full; wait for the workers, or discard dead letters"
+        );
         let (bytes, due) = (payload.len() as u64, Some(now() + u64::from(delay_ms)));
-        let id =
-            self.jobs.insert(Job { id: 0, stage: Stage::Waiting, attempts: 0, bytes, due, done: None, died: None });
+        let id = self.jobs.insert(Job {
+            id: 0,
+            stage: Stage::Waiting,
+            attempts: 0,
+            bytes,
+            due,
+            done: None,
+            died: None,
+        });
         self.payloads.insert(&id, &payload);
         self.counts.open += 1;
         self.counts.bytes += bytes + JOB_BYTES;
@@ -137,8 +155,13 @@ impl Queue {
             self.counts.leases += 1;
             let token = self.counts.leases;
             let stage = Stage::Leased { worker: caller(), token };
-            self.jobs.update(id, |job| (job.stage, job.due, job.attempts) = (stage, due, attempts + 1));
-            return Ok(Some(Lease { job: id, token, payload: self.payloads.get(&id).unwrap_or_default() }));
+            self.jobs
+                .update(id, |job| (job.stage, job.due, job.attempts) = (stage, due, attempts + 1));
+            return Ok(Some(Lease {
+                job: id,
+                token,
+                payload: self.payloads.get(&id).unwrap_or_default(),
+            }));
         }
         Ok(None)
     }
@@ -154,10 +177,16 @@ impl Queue {
 
     #[mutator(13)]
     pub fn complete(&mut self, id: u64, token: u64, result: Bytes) -> Result<()> {
-        ensure!(result.len() <= RESULT_BYTES_MAX, "too_long", "a result has at most {RESULT_BYTES_MAX} bytes");
+        ensure!(
+            result.len() <= RESULT_BYTES_MAX,
+            "too_long",
+            "a result has at most {RESULT_BYTES_MAX} bytes"
+        );
         self.free_payload(&self.held(id, token)?);
         let done = Some(self.counts.done);
-        self.jobs.update(id, |job| (job.stage, job.due, job.done) = (Stage::Done { result }, None, done));
+        self.jobs.update(id, |job| {
+            (job.stage, job.due, job.done) = (Stage::Done { result }, None, done)
+        });
         self.counts.open -= 1;
         self.counts.done += 1;
         if self.counts.done > DONE_KEPT {
@@ -174,7 +203,9 @@ impl Queue {
         if attempts == ATTEMPTS_MAX {
             self.bury(id, error.chars().take(200).collect());
         } else {
-            self.jobs.update(id, |job| (job.stage, job.due) = (Stage::Waiting, Some(now() + (500 << attempts))));
+            self.jobs.update(id, |job| {
+                (job.stage, job.due) = (Stage::Waiting, Some(now() + (500 << attempts)))
+            });
         }
         Ok(())
     }
@@ -201,7 +232,8 @@ impl Queue {
         Ok(())
     }
 
-    /// The owner names the keys that may use the queue, and the queue sponsors them. Until then, everybody may use it as a guest.
+    /// The owner names the keys that may use the queue, and the queue sponsors them. Until then,
+    /// everybody may use it as a guest.
     #[mutator(17)]
     pub fn restrict(&mut self, users: Vec<Address>) -> Result<()> {
         ensure!(caller() == owner(), "not_owner", "only the queue's owner restricts it");
@@ -212,7 +244,8 @@ impl Queue {
         Ok(())
     }
 
-    /// The owner turns an open job into a dead letter. Otherwise jobs with long delays could fill the queue for weeks.
+    /// The owner turns an open job into a dead letter. Otherwise jobs with long delays could fill
+    /// the queue for weeks.
     #[mutator(18)]
     pub fn abort(&mut self, id: u64) -> Result<()> {
         ensure!(caller() == owner(), "not_owner", "only the queue's owner aborts jobs");
@@ -222,7 +255,10 @@ impl Queue {
     }
 
     fn check_user(&self) -> Result<()> {
-        let is_admitted = self.users.as_ref().is_none_or(|users| caller() == owner() || users.contains(&caller()));
+        let is_admitted = self
+            .users
+            .as_ref()
+            .is_none_or(|users| caller() == owner() || users.contains(&caller()));
         ensure!(is_admitted, "not_admitted", "the queue's owner has not admitted this key");
         Ok(())
     }
@@ -234,7 +270,8 @@ impl Queue {
     /// A worker that is late keeps its job until another takes it.
     fn held(&self, id: u64, token: u64) -> Result<Job> {
         self.check_user()?;
-        let job = self.jobs.get(id).filter(|job| job.stage == Stage::Leased { worker: caller(), token });
+        let job =
+            self.jobs.get(id).filter(|job| job.stage == Stage::Leased { worker: caller(), token });
         job.ok_or_else(|| Refusal::new("lease_lost", "this lease no longer holds the job"))
     }
 
@@ -245,7 +282,9 @@ impl Queue {
     }
 
     fn bury(&mut self, id: u64, error: String) {
-        self.jobs.update(id, |job| (job.stage, job.due, job.died) = (Stage::Dead { error }, None, Some(now())));
+        self.jobs.update(id, |job| {
+            (job.stage, job.due, job.died) = (Stage::Dead { error }, None, Some(now()))
+        });
         self.counts.open -= 1;
         self.counts.dead += 1;
     }
@@ -257,7 +296,11 @@ impl Queue {
 }
 
 fn lease_end(lease_ms: u32) -> Result<u64> {
-    ensure!((1..=LEASE_MS_MAX).contains(&lease_ms), "bad_lease", "a lease lasts 1 to {LEASE_MS_MAX} ms");
+    ensure!(
+        (1..=LEASE_MS_MAX).contains(&lease_ms),
+        "bad_lease",
+        "a lease lasts 1 to {LEASE_MS_MAX} ms"
+    );
     Ok(now() + u64::from(lease_ms))
 }
 

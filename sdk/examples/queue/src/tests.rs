@@ -31,7 +31,10 @@ fn only_the_newest_lease_completes_a_job_and_only_once() {
     assert_eq!(complete(queue, &old).unwrap_err().kind, "lease_lost");
     assert_eq!(complete(queue, &new), Ok(()));
     assert_eq!(complete(queue, &new).unwrap_err().kind, "lease_lost");
-    assert_eq!(queue.get(|queue| (queue.counts.done, queue.counts.bytes, queue.payloads.len())), (1, 0, 0));
+    assert_eq!(
+        queue.get(|queue| (queue.counts.done, queue.counts.bytes, queue.payloads.len())),
+        (1, 0, 0)
+    );
 }
 
 #[test]
@@ -45,7 +48,10 @@ fn a_failing_job_backs_off_dies_and_can_be_retried() {
         assert!(take(queue).is_none());
         queue.pass(1);
     }
-    assert_eq!(queue.get(|queue| queue.job(id)).unwrap().stage, Stage::Dead { error: "broken".into() });
+    assert_eq!(
+        queue.get(|queue| queue.job(id)).unwrap().stage,
+        Stage::Dead { error: "broken".into() }
+    );
     queue.by(OWNER, |queue| queue.retry(id)).unwrap();
     assert_eq!(queue.by(OWNER, |queue| queue.discard(id)).unwrap_err().kind, "not_dead");
     assert_eq!(take(queue).unwrap().payload, [7]);
@@ -75,7 +81,9 @@ fn jobs_that_kill_their_workers_do_not_block_the_queue() {
 fn a_full_queue_refuses_jobs_until_one_is_done() {
     let queue = &mut Local::<Queue>::new(OWNER);
     assert_eq!(submit(queue, PAYLOAD_BYTES_MAX + 1).unwrap_err().kind, "too_long");
-    queue.by(OWNER, |queue| (queue.counts.bytes, queue.counts.done) = (CAPACITY - 100_000, DONE_KEPT));
+    queue.by(OWNER, |queue| {
+        (queue.counts.bytes, queue.counts.done) = (CAPACITY - 100_000, DONE_KEPT)
+    });
     submit(queue, PAYLOAD_BYTES_MAX).unwrap();
     assert_eq!(submit(queue, 1).unwrap_err().kind, "full");
     let lease = take(queue).unwrap();
@@ -104,7 +112,10 @@ fn the_owner_frees_the_room_of_a_delayed_job() {
     queue.by(OWNER, |queue| queue.abort(id)).unwrap();
     assert_eq!(queue.by(OWNER, |queue| queue.abort(id)).unwrap_err().kind, "not_open");
     queue.by(OWNER, |queue| queue.discard(id)).unwrap();
-    assert_eq!(queue.get(|queue| (queue.counts.open, queue.counts.dead, queue.counts.bytes)), (0, 0, 0));
+    assert_eq!(
+        queue.get(|queue| (queue.counts.open, queue.counts.dead, queue.counts.bytes)),
+        (0, 0, 0)
+    );
 }
 
 #[test]

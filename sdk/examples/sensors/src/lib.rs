@@ -50,16 +50,27 @@ impl Sensors {
         Ok(())
     }
 
-    /// Takes up to 100 readings. A device that has lost its power before the answer sends them again, and they count once.
+    /// Takes up to 100 readings. A device that has lost its power before the answer sends them
+    /// again, and they count once.
     #[mutator(3)]
     pub fn record(&mut self, readings: Vec<Reading>) -> Result<()> {
         let device = caller();
         let Some(Device { is_admitted: true, mut newest, .. }) = self.devices.get(device) else {
             return Err(Refusal::new("not_admitted", "the owner has not admitted this device"));
         };
-        ensure!(readings.len() <= 100, "too_many", "a call takes at most 100 readings, not {}", readings.len());
+        ensure!(
+            readings.len() <= 100,
+            "too_many",
+            "a call takes at most 100 readings, not {}",
+            readings.len()
+        );
         for reading in readings {
-            ensure!(reading.number <= newest + 1, "gap", "reading {} has to come first", newest + 1);
+            ensure!(
+                reading.number <= newest + 1,
+                "gap",
+                "reading {} has to come first",
+                newest + 1
+            );
             if reading.number > newest {
                 newest = reading.number;
                 self.readings.insert(&(device, newest), &reading);
@@ -85,7 +96,9 @@ mod tests {
     const DEVICE: Address = user(2);
 
     fn record(log: &mut Local<Sensors>, numbers: std::ops::Range<u64>, value: i64) -> Result<()> {
-        log.by(DEVICE, |log| log.record(numbers.map(|number| Reading { number, time: 0, value }).collect()))
+        log.by(DEVICE, |log| {
+            log.record(numbers.map(|number| Reading { number, time: 0, value }).collect())
+        })
     }
 
     #[test]

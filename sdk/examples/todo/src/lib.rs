@@ -32,7 +32,8 @@ impl Todo {
         (self.items.clone(), self.applied.get(&user).unwrap_or(0))
     }
 
-    /// Users number their changes from 1. A page that was closed before the answer sends a change again, and it counts once.
+    /// Users number their changes from 1. A page that was closed before the answer sends a change
+    /// again, and it counts once.
     #[mutator(2)]
     pub fn apply(&mut self, number: u32, action: Action, id: u64, text: String) -> Result<()> {
         if number <= self.applied.get(&caller()).unwrap_or(0) {
@@ -42,7 +43,12 @@ impl Todo {
         match (action, self.items.iter_mut().find(|item| item.id == id)) {
             (Action::Add, None) => {
                 // Every call reads the whole list, and has to get by with its fuel.
-                ensure!(text.len() <= 80, "too_long", "an item has at most 80 bytes, not {}", text.len());
+                ensure!(
+                    text.len() <= 80,
+                    "too_long",
+                    "an item has at most 80 bytes, not {}",
+                    text.len()
+                );
                 ensure!(self.items.len() < 50, "full", "the list has 50 items: remove one first");
                 self.items.push(Item { id, text, done: false });
             }
@@ -61,7 +67,13 @@ mod tests {
     use super::*;
     use smt_object::test::{Local, user};
 
-    fn apply(list: &mut Local<Todo>, who: u8, number: u32, action: Action, id: u64) -> Result<Vec<bool>> {
+    fn apply(
+        list: &mut Local<Todo>,
+        who: u8,
+        number: u32,
+        action: Action,
+        id: u64,
+    ) -> Result<Vec<bool>> {
         list.by(user(who), |list| list.apply(number, action, id, "tea".into()))?;
         Ok(list.get(|list| list.view(user(who))).0.iter().map(|item| item.done).collect())
     }

@@ -1,6 +1,7 @@
 use smt_object::*;
 
-/// The method that `transfer_and_call` calls. If users could choose it, they could make the token do anything in its own name.
+/// The method that `transfer_and_call` calls. If users could choose it, they could make the token
+/// do anything in its own name.
 const RECEIVE: u32 = 1000;
 /// The gas of that call. It covers an exchange's work and the postage of its payout.
 const RECEIVE_GAS: u64 = 5_000_000;
@@ -10,9 +11,11 @@ const RECEIVE_GAS: u64 = 5_000_000;
 pub struct Token {
     name: String,
     supply: u64,
-    /// Balances have a fixed size and are never removed, so a transfer between accounts works even if the storage is full.
+    /// Balances have a fixed size and are never removed, so a transfer between accounts works even
+    /// if the storage is full.
     balances: Map<Address, [u8; 8]>,
-    /// Padding that keeps room for ten messages. Sending removes it, and a new account has to put it back.
+    /// Padding that keeps room for ten messages. Sending removes it, and a new account has to put
+    /// it back.
     spare: List<Bytes>,
     /// Tokens have changed hands. The first transfer comes from the token itself.
     transferred: Event<Transfer>,
@@ -55,14 +58,17 @@ impl Token {
         Ok(())
     }
 
-    /// Offers tokens to an object in any shard. It gets them if its method 1000 accepts them, and otherwise they come back.
+    /// Offers tokens to an object in any shard. It gets them if its method 1000 accepts them, and
+    /// otherwise they come back.
     #[mutator(4)]
     pub fn transfer_and_call(&mut self, to: Address, amount: u64, memo: String) -> Result<()> {
         self.debit(amount)?;
         self.spare.pop();
         // The receiver's account is opened now, while a lack of room can still refuse the call.
         self.credit(to, 0);
-        send(to, RECEIVE, (caller(), amount, memo)).gas(RECEIVE_GAS).then(5, (caller(), to, amount));
+        send(to, RECEIVE, (caller(), amount, memo))
+            .gas(RECEIVE_GAS)
+            .then(5, (caller(), to, amount));
         Ok(())
     }
 
@@ -77,7 +83,11 @@ impl Token {
 
     fn debit(&mut self, amount: u64) -> Result<()> {
         let balance = self.balance(caller());
-        ensure!(amount > 0 && amount <= balance, "bad_amount", "send at least 1, and at most your {balance}");
+        ensure!(
+            amount > 0 && amount <= balance,
+            "bad_amount",
+            "send at least 1, and at most your {balance}"
+        );
         self.balances.insert(&caller(), &(balance - amount).to_be_bytes());
         Ok(())
     }

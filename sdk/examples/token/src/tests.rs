@@ -60,7 +60,10 @@ fn tokens_on_their_way_belong_to_nobody_until_the_receiver_accepts_them() {
     assert_eq!(balances(&gold), [70, 0, 0]);
     assert_eq!(gold.deliver(), []);
     assert_eq!(balances(&gold), [70, 0, 30]);
-    assert_eq!(gold.events("transferred").pop(), Some(Transfer { from: ANN, to: SHOP, amount: 30 }));
+    assert_eq!(
+        gold.events("transferred").pop(),
+        Some(Transfer { from: ANN, to: SHOP, amount: 30 })
+    );
     assert_eq!(gold.take::<Shop>(SHOP).get(|shop| shop.customers.clone()), [ANN]);
 }
 
@@ -68,9 +71,13 @@ fn tokens_on_their_way_belong_to_nobody_until_the_receiver_accepts_them() {
 fn tokens_come_back_however_the_message_fails() {
     let mut gold = gold(1_000);
     let itself = gold.address();
-    for (to, amount, memo) in
-        [(SHOP, 30, "tea"), (SHOP, 29, "tea"), (SHOP, 30, "coffee"), (object_at(2), 30, ""), (itself, 30, "")]
-    {
+    for (to, amount, memo) in [
+        (SHOP, 30, "tea"),
+        (SHOP, 29, "tea"),
+        (SHOP, 30, "coffee"),
+        (object_at(2), 30, ""),
+        (itself, 30, ""),
+    ] {
         gold.by(ANN, |gold| gold.transfer_and_call(to, amount, memo.into())).unwrap();
     }
     gold.fail_next("shard_busy");

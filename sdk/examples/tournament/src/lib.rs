@@ -1,6 +1,7 @@
 use smt_object::*;
 
-/// Players pay a fee to enter, and the owner awards points. At a fixed time the leader gets all fees.
+/// Players pay a fee to enter, and the owner awards points. At a fixed time the leader gets all
+/// fees.
 #[shared_object]
 pub struct Tournament {
     fee: u64,
@@ -34,7 +35,12 @@ impl Tournament {
     pub fn announce(&mut self, fee: u64, end: u64) -> Result<()> {
         ensure!(caller() == owner(), "not_owner", "only the owner announces the tournament");
         ensure!(self.end == 0, "announced", "the terms cannot change");
-        ensure!(fee > 0 && end > now(), "bad_terms", "the fee must be above 0, and the end after {}", now());
+        ensure!(
+            fee > 0 && end > now(),
+            "bad_terms",
+            "the fee must be above 0, and the end after {}",
+            now()
+        );
         (self.fee, self.end) = (fee, end);
         schedule(end, 7, ());
         Ok(())
@@ -43,7 +49,8 @@ impl Tournament {
     /// Pay the fee to enter.
     #[receiver(5)]
     pub fn enter(&mut self, payment: Payment) -> Result<()> {
-        // A winner that is an object may refuse the prize. We keep it, so that `finish` can pay it again.
+        // A winner that is an object may refuse the prize. We keep it, so that `finish` can pay it
+        // again.
         if payment.returned {
             return Ok(());
         }
@@ -60,8 +67,10 @@ impl Tournament {
     pub fn award(&mut self, player: Address, points: u32) -> Result<u32> {
         ensure!(caller() == owner(), "not_owner", "only the owner awards points");
         ensure!(now() < self.end, "not_open", "the tournament is not open");
-        let before =
-            self.points.get(&player).ok_or_else(|| Refusal::new("no_player", "this player has not entered"))?;
+        let before = self
+            .points
+            .get(&player)
+            .ok_or_else(|| Refusal::new("no_player", "this player has not entered"))?;
         let total = before.saturating_add(points);
         if Some(total) > self.leader.and_then(|leader| self.points.get(&leader)) {
             self.leader = Some(player);

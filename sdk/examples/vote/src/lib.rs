@@ -1,7 +1,8 @@
 //! Anonymous polls. A voter proves to be one of a poll's members, without saying which.
 //!
-//! A member has a secret, and a public *card*, which is its hash. A ballot carries a *nullifier*, the hash of the secret and the poll's
-//! scope. It is the same for all ballots of one member in one poll, and nobody else can link it to the card.
+//! A member has a secret, and a public *card*, which is its hash. A ballot carries a *nullifier*,
+//! the hash of the secret and the poll's scope. It is the same for all ballots of one member in one
+//! poll, and nobody else can link it to the card.
 
 use smt_object::zk::{self, Element};
 use smt_object::*;
@@ -57,9 +58,18 @@ impl Vote {
     #[mutator(10)]
     pub fn open_poll(&mut self, question: String, cards: Vec<String>) -> Result<u32> {
         ensure!(self.polls.len() < POLLS_MAX, "full", "there is room for {POLLS_MAX} polls");
-        ensure!(question.len() <= QUESTION_BYTES_MAX, "too_long", "a question has at most {QUESTION_BYTES_MAX} bytes");
-        ensure!((2..=MEMBERS_MAX).contains(&cards.len()), "bad_members", "a poll has 2 to {MEMBERS_MAX} members");
-        let leaves = cards.iter().map(|card| zk::element_from_decimal(card)).collect::<Result<_>>()?;
+        ensure!(
+            question.len() <= QUESTION_BYTES_MAX,
+            "too_long",
+            "a question has at most {QUESTION_BYTES_MAX} bytes"
+        );
+        ensure!(
+            (2..=MEMBERS_MAX).contains(&cards.len()),
+            "bad_members",
+            "a poll has 2 to {MEMBERS_MAX} members"
+        );
+        let leaves =
+            cards.iter().map(|card| zk::element_from_decimal(card)).collect::<Result<_>>()?;
         self.members.push(&cards);
         Ok(self.polls.push(&Poll {
             question,
@@ -72,11 +82,24 @@ impl Vote {
 
     /// Counts a ballot. The caller does not matter, so a voter signs with a new key.
     #[mutator(11)]
-    pub fn cast(&mut self, number: u32, is_yes: bool, nullifier: String, proof: String) -> Result<()> {
-        let mut poll = self.polls.get(number).ok_or_else(|| Refusal::new("unknown_poll", "there is no such poll"))?;
+    pub fn cast(
+        &mut self,
+        number: u32,
+        is_yes: bool,
+        nullifier: String,
+        proof: String,
+    ) -> Result<()> {
+        let mut poll = self
+            .polls
+            .get(number)
+            .ok_or_else(|| Refusal::new("unknown_poll", "there is no such poll"))?;
         let key = self.key.get().unwrap_or_default();
         let nullifier = zk::element_from_decimal(&nullifier)?;
-        ensure!(!self.nullifiers.contains(&nullifier), "has_voted", "this member has voted already");
+        ensure!(
+            !self.nullifiers.contains(&nullifier),
+            "has_voted",
+            "this member has voted already"
+        );
         let inputs = [nullifier, poll.root, poll.scope, zk::element(is_yes.into())];
         let is_valid = groth16_verify(&key, &zk::proof_from_json(&proof)?, &inputs);
         ensure!(is_valid, "bad_proof", "the proof is not for this ballot");

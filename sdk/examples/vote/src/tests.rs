@@ -16,18 +16,27 @@ fn ballot() -> (String, String) {
 }
 
 fn open(vote: &mut Local<Vote>, cards: &[&str]) -> Result<u32> {
-    vote.by(user(1), |vote| vote.open_poll("Tea?".into(), cards.iter().map(|card| card.to_string()).collect()))
+    vote.by(user(1), |vote| {
+        vote.open_poll("Tea?".into(), cards.iter().map(|card| card.to_string()).collect())
+    })
 }
 
 /// An object whose poll 0 has the ballot's scope.
 fn among(cards: &[&str]) -> Local<Vote> {
     let mut vote = Local::<Vote>::new(user(1));
     open(&mut vote, cards).unwrap();
-    vote.by(user(1), |vote| vote.polls.set(0, &Poll { scope: zk::element(SCOPE), ..vote.polls().remove(0) }));
+    vote.by(user(1), |vote| {
+        vote.polls.set(0, &Poll { scope: zk::element(SCOPE), ..vote.polls().remove(0) })
+    });
     vote
 }
 
-fn cast(vote: &mut Local<Vote>, number: u32, is_yes: bool, (nullifier, proof): (String, String)) -> Result<()> {
+fn cast(
+    vote: &mut Local<Vote>,
+    number: u32,
+    is_yes: bool,
+    (nullifier, proof): (String, String),
+) -> Result<()> {
     vote.by(user(2), |vote| vote.cast(number, is_yes, nullifier, proof))
 }
 
@@ -37,7 +46,10 @@ fn a_member_votes_once() {
     cast(&mut vote, 0, true, ballot()).unwrap();
     assert_eq!(cast(&mut vote, 0, true, ballot()).unwrap_err().kind, "has_voted");
     let (nullifier, proof) = ballot();
-    assert_eq!(cast(&mut vote, 0, true, (format!("0{nullifier}"), proof.clone())).unwrap_err().kind, "bad_element");
+    assert_eq!(
+        cast(&mut vote, 0, true, (format!("0{nullifier}"), proof.clone())).unwrap_err().kind,
+        "bad_element"
+    );
     assert_eq!(cast(&mut vote, 0, true, ("5".into(), proof)).unwrap_err().kind, "bad_proof");
     let poll = vote.get(Vote::polls).remove(0);
     assert_eq!((poll.yes, poll.no), (1, 0));
@@ -51,7 +63,10 @@ fn a_ballot_counts_for_no_other_choice_poll_or_members() {
     assert_eq!(cast(&mut vote, others[0], true, ballot()).unwrap_err().kind, "bad_proof");
     let polls = vote.get(Vote::polls);
     assert_ne!(polls[1].scope, polls[2].scope);
-    assert_eq!(cast(&mut among(&["3", CARDS[1]]), 0, true, ballot()).unwrap_err().kind, "bad_proof");
+    assert_eq!(
+        cast(&mut among(&["3", CARDS[1]]), 0, true, ballot()).unwrap_err().kind,
+        "bad_proof"
+    );
 }
 
 #[test]
@@ -65,7 +80,8 @@ fn a_poll_has_a_crowd_that_fits_the_tree() {
 #[ignore = "needs smt-node"]
 fn the_largest_poll_fits_its_fuel() {
     let (vote, (nullifier, proof)) = (among(&CARDS), ballot());
-    let (opened, fuel) = vote.dry_run::<u32>(user(1), 10, (String::new(), vec![CARDS[0].to_owned(); MEMBERS_MAX]));
+    let (opened, fuel) =
+        vote.dry_run::<u32>(user(1), 10, (String::new(), vec![CARDS[0].to_owned(); MEMBERS_MAX]));
     assert!(opened.is_ok() && fuel < 7_000_000, "{opened:?}, {fuel} fuel");
     let (counted, fuel) = vote.dry_run::<()>(user(2), 11, (0u32, true, nullifier, proof));
     assert!(counted.is_ok() && fuel < 2_000_000, "{counted:?}, {fuel} fuel");

@@ -1,11 +1,14 @@
 //! `#[derive(Data)]`.
 //!
-//! The generated code has the span `mixed_site`, so that its variables never collide with a program's names.
+//! The generated code has the span `mixed_site`, so that its variables never collide with a
+//! program's names.
 
 use proc_macro2::{Span, TokenStream as Tokens, TokenTree};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::ext::IdentExt;
-use syn::{Data, DataEnum, DeriveInput, Error, Field, Fields, Ident, Member, Result, Type, parse_quote};
+use syn::{
+    Data, DataEnum, DeriveInput, Error, Field, Fields, Ident, Member, Result, Type, parse_quote,
+};
 
 /// The bodies of an implementation's items.
 struct Bodies {
@@ -17,11 +20,13 @@ struct Bodies {
 /// Implements `Data` for a struct or an enum.
 pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
     if let Some(lifetime) = item.generics.lifetimes().next() {
-        let text = "`Data` owns its values: use `String` instead of `&str`, and `Vec<T>` instead of `&[T]`";
+        let text = "`Data` owns its values: use `String` instead of `&str`, and `Vec<T>` instead \
+                    of `&[T]`";
         return Err(Error::new_spanned(lifetime, text));
     }
     let (name, title) = (&item.ident, item.ident.unraw().to_string());
-    let parameters: Vec<_> = item.generics.type_params().map(|parameter| &parameter.ident).collect();
+    let parameters: Vec<_> =
+        item.generics.type_params().map(|parameter| &parameter.ident).collect();
     let title = quote!(name: #title, parameters: &[#(<#parameters as ::smt_object::Data>::TYPE),*]);
     let Bodies { described, write, read } = match &item.data {
         Data::Struct(of) => {
@@ -32,7 +37,9 @@ pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
             refuse_recursion(name, of.variants.iter().flat_map(|variant| &variant.fields))?;
             choice(&title, of, &ascends(item, of))
         }
-        Data::Union(_) => return Err(Error::new_spanned(name, "a union cannot be `Data`: use an enum")),
+        Data::Union(_) => {
+            return Err(Error::new_spanned(name, "a union cannot be `Data`: use an enum"));
+        }
     };
     let mut generics = item.generics.clone();
     for parameter in parameters {
@@ -54,10 +61,13 @@ pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
 }
 
 fn structure(title: &Tokens, fields: &Fields) -> Bodies {
-    let (count, members, types) = (fields.len(), fields.members().collect::<Vec<_>>(), types(fields));
+    let (count, members, types) =
+        (fields.len(), fields.members().collect::<Vec<_>>(), types(fields));
     let span = Span::mixed_site();
-    let write = quote_spanned!(span => #(<#types as ::smt_object::Data>::write(&self.#members, to);)*);
-    let read = quote_spanned!(span => Self { #(#members: <#types as ::smt_object::Data>::read(from)?),* });
+    let write =
+        quote_spanned!(span => #(<#types as ::smt_object::Data>::write(&self.#members, to);)*);
+    let read =
+        quote_spanned!(span => Self { #(#members: <#types as ::smt_object::Data>::read(from)?),* });
     let parts = quote!(#(<#types as ::smt_object::Data>::TYPE),*);
     match (fields, count) {
         (Fields::Named(_), _) => {
@@ -87,9 +97,11 @@ fn choice(title: &Tokens, of: &DataEnum, ascends: &Tokens) -> Bodies {
     let span = Span::mixed_site();
     let (mut cases, mut writes, mut reads) = (Vec::new(), Vec::new(), Vec::new());
     for (variant, number) in of.variants.iter().zip(0u32..) {
-        let (name, word, fields) = (&variant.ident, variant.ident.unraw().to_string(), &variant.fields);
+        let (name, word, fields) =
+            (&variant.ident, variant.ident.unraw().to_string(), &variant.fields);
         let (count, members, types) = (fields.len(), fields.members(), types(fields));
-        let values: Vec<_> = (0..count).map(|place| format_ident!("field{place}", span = span)).collect();
+        let values: Vec<_> =
+            (0..count).map(|place| format_ident!("field{place}", span = span)).collect();
         let (described, read) = (describe(fields), read_fields(fields));
         cases.push(quote!(::smt_object::description::Case { name: #word, fields: #described }));
         writes.push(quote_spanned! { span =>
@@ -112,17 +124,23 @@ fn choice(title: &Tokens, of: &DataEnum, ascends: &Tokens) -> Bodies {
     }
 }
 
-/// An expression that tells whether the discriminants ascend. An implicit one follows its predecessor, so only the others are compared.
+/// An expression that tells whether the discriminants ascend. An implicit one follows its
+/// predecessor, so only the others are compared.
 fn ascends(item: &DeriveInput, of: &DataEnum) -> Tokens {
     let lists = item.attrs.iter().filter_map(|attribute| attribute.meta.require_list().ok());
-    let mut words = lists.filter(|list| list.path.is_ident("repr")).flat_map(|list| list.tokens.clone());
-    let integer = words.find(|word| word.to_string().starts_with(['i', 'u'])).map_or(quote!(isize), Tokens::from);
-    let values = of.variants.iter().enumerate().filter_map(|(place, variant)| match &variant.discriminant {
-        Some((_, value)) => Some(quote!(#value)),
-        None => (place == 0).then(|| quote!(0)),
-    });
+    let mut words =
+        lists.filter(|list| list.path.is_ident("repr")).flat_map(|list| list.tokens.clone());
+    let integer = words
+        .find(|word| word.to_string().starts_with(['i', 'u']))
+        .map_or(quote!(isize), Tokens::from);
+    let values =
+        of.variants.iter().enumerate().filter_map(|(place, variant)| match &variant.discriminant {
+            Some((_, value)) => Some(quote!(#value)),
+            None => (place == 0).then(|| quote!(0)),
+        });
     let values = values.map(|value| quote!(::core::convert::identity::<#integer>(#value)));
-    let comparisons = values.clone().zip(values.skip(1)).map(|(earlier, later)| quote!(#earlier < #later));
+    let comparisons =
+        values.clone().zip(values.skip(1)).map(|(earlier, later)| quote!(#earlier < #later));
     quote!(true #(&& #comparisons)*)
 }
 
@@ -150,15 +168,22 @@ fn read_fields(fields: &Fields) -> Tokens {
 
 /// The compiler itself refuses types that contain each other, as a cycle of constants.
 fn refuse_recursion<'a>(name: &Ident, mut fields: impl Iterator<Item = &'a Field>) -> Result<()> {
-    let Some(field) = fields.find(|field| mentions(field.ty.to_token_stream(), name)) else { return Ok(()) };
-    let text = format!("`{name}` cannot contain itself; keep the parts in a `Table`, and refer to them by their keys");
+    let Some(field) = fields.find(|field| mentions(field.ty.to_token_stream(), name)) else {
+        return Ok(());
+    };
+    let text = format!(
+        "`{name}` cannot contain itself; keep the parts in a `Table`, and refer to them by their \
+         keys"
+    );
     Err(Error::new_spanned(&field.ty, text))
 }
 
-/// A part of a longer path does not count: `old::Post` is not `Post`, and `Self::LEN` is a constant.
+/// A part of a longer path does not count: `old::Post` is not `Post`, and `Self::LEN` is a
+/// constant.
 fn mentions(code: Tokens, name: &Ident) -> bool {
     let tokens: Vec<_> = code.into_iter().collect();
-    let is_colon = |place| matches!(tokens.get(place), Some(TokenTree::Punct(mark)) if mark.as_char() == ':');
+    let is_colon =
+        |place| matches!(tokens.get(place), Some(TokenTree::Punct(mark)) if mark.as_char() == ':');
     tokens.iter().enumerate().any(|(place, token)| match token {
         TokenTree::Group(group) => mentions(group.stream(), name),
         TokenTree::Ident(word) if word == name || word == "Self" => {

@@ -12,18 +12,21 @@ use proc_macro2::{Span, TokenStream as Tokens};
 use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::{
-    Attribute, DeriveInput, Error, Expr, ExprLit, Fields, Ident, Lit, Meta, MetaNameValue, Result, Type,
-    parse_macro_input,
+    Attribute, DeriveInput, Error, Expr, ExprLit, Fields, Ident, Lit, Meta, MetaNameValue, Result,
+    Type, parse_macro_input,
 };
 
-/// Makes a struct the state of a program, and the marked methods of an `impl` callable. The object can have several such blocks, in any
-/// modules of its crate.
+/// Makes a struct the state of a program, and the marked methods of an `impl` callable. The object
+/// can have several such blocks, in any modules of its crate.
 #[proc_macro_attribute]
 pub fn shared_object(_: TokenStream, item: TokenStream) -> TokenStream {
     match parse_macro_input!(item as syn::Item) {
         syn::Item::Struct(item) => object::attribute(&item).into(),
         syn::Item::Impl(item) => methods::attribute(item).into(),
-        other => refused(quote!(#other).into(), "`#[shared_object]` belongs on a struct and on its `impl` blocks"),
+        other => refused(
+            quote!(#other).into(),
+            "`#[shared_object]` belongs on a struct and on its `impl` blocks",
+        ),
     }
 }
 
@@ -34,49 +37,55 @@ pub fn derive_object(item: TokenStream) -> TokenStream {
     object::derive(&parse_macro_input!(item)).unwrap_or_else(Error::into_compile_error).into()
 }
 
-/// Lets clients call a method that changes nothing: `#[getter(1)]`, with an id that no other method has.
+/// Lets clients call a method that changes nothing: `#[getter(1)]`, with an id that no other method
+/// has.
 #[proc_macro_attribute]
 pub fn getter(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Lets clients call a method that may change the object: `#[mutator(2)]`, with an id that no other method has. With
-/// `#[mutator(2, payable)]` a call may carry money, which `amount()` returns, and which goes back if the method fails.
+/// Lets clients call a method that may change the object: `#[mutator(2)]`, with an id that no other
+/// method has. With `#[mutator(2, payable)]` a call may carry money, which `amount()` returns, and
+/// which goes back if the method fails.
 #[proc_macro_attribute]
 pub fn mutator(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks the method that gets each plain payment to the object: `#[receiver(3)] pub fn paid(&mut self, payment: Payment)`. If it fails, or if there is
-/// none, the money goes back to the payer. Only the network can call it.
+/// Marks the method that gets each plain payment to the object:
+/// `#[receiver(3)] pub fn paid(&mut self, payment: Payment)`. If it fails, or if there is none, the
+/// money goes back to the payer. Only the network can call it.
 #[proc_macro_attribute]
 pub fn receiver(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks a method that takes the replies to messages: `#[reply(4)] fn settled(&mut self, reply: Result<()>, order: u64)`. See `Sent::then`. Only the
-/// network can call it. If it fails, the reply and its money stay pending until somebody runs it again.
+/// Marks a method that takes the replies to messages: `#[reply(4)] fn settled(&mut self, reply:
+/// Result<()>, order: u64)`. See `Sent::then`. Only the network can call it. If it fails, the reply
+/// and its money stay pending until somebody runs it again.
 #[proc_macro_attribute]
 pub fn reply(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks the method that sets a new object's first state: `#[init] fn init(&mut self, title: String)`. It runs once, in the operation that
-/// creates the object. If it fails, no object is created.
+/// Marks the method that sets a new object's first state:
+/// `#[init] fn init(&mut self, title: String)`. It runs once, in the operation that creates the
+/// object. If it fails, no object is created.
 #[proc_macro_attribute]
 pub fn init(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks the method that runs when a user enters the object's `Presence`: `#[joined] fn joined(&mut self, user: Address)`. An error keeps the
-/// user out.
+/// Marks the method that runs when a user enters the object's `Presence`:
+/// `#[joined] fn joined(&mut self, user: Address)`. An error keeps the user out.
 #[proc_macro_attribute]
 pub fn joined(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks the method that runs after a user's last session has ended: `#[left] fn left(&mut self, user: Address)`. It is a scheduled call, so
-/// the user is gone even if it fails.
+/// Marks the method that runs after a user's last session has ended:
+/// `#[left] fn left(&mut self, user: Address)`. It is a scheduled call, so the user is gone even if
+/// it fails.
 #[proc_macro_attribute]
 pub fn left(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
@@ -95,26 +104,31 @@ fn refused(item: TokenStream, text: &str) -> TokenStream {
 /// Makes a struct or an enum a value that can be stored, taken as an argument and returned.
 #[proc_macro_derive(Data)]
 pub fn data(item: TokenStream) -> TokenStream {
-    data::derive(&parse_macro_input!(item as DeriveInput)).unwrap_or_else(Error::into_compile_error).into()
+    data::derive(&parse_macro_input!(item as DeriveInput))
+        .unwrap_or_else(Error::into_compile_error)
+        .into()
 }
 
 /// Makes a struct the row of a `Table`, and `Data`.
 ///
-/// `#[key]` marks the fields of its key, `#[key(auto)]` an integer that the table assigns. Above the struct,
-/// `#[index(by_due = (due, id))]` and `#[unique(by_name = name)]` declare indexes. They become methods of the table, through a trait
-/// with the struct's name and `Indexes`.
+/// `#[key]` marks the fields of its key, `#[key(auto)]` an integer that the table assigns. Above
+/// the struct, `#[index(by_due = (due, id))]` and `#[unique(by_name = name)]` declare indexes. They
+/// become methods of the table, through a trait with the struct's name and `Indexes`.
 #[proc_macro_derive(Row, attributes(key, index, unique))]
 pub fn row(item: TokenStream) -> TokenStream {
     let item = parse_macro_input!(item as DeriveInput);
-    let [data, row] =
-        [data::derive(&item), row::derive(&item)].map(|made| made.unwrap_or_else(Error::into_compile_error));
+    let [data, row] = [data::derive(&item), row::derive(&item)]
+        .map(|made| made.unwrap_or_else(Error::into_compile_error));
     quote!(#data #row).into()
 }
 
 /// Names and types of a struct's fields.
 fn named(of: &Fields) -> Result<(Vec<Ident>, Vec<Type>)> {
     if !matches!(of, Fields::Named(_)) {
-        return Err(Error::new_spanned(of, "the fields have names: `struct Point { x: i32, y: i32 }`"));
+        return Err(Error::new_spanned(
+            of,
+            "the fields have names: `struct Point { x: i32, y: i32 }`",
+        ));
     }
     Ok(of.iter().filter_map(|field| Some((field.ident.clone()?, field.ty.clone()))).unzip())
 }
@@ -139,9 +153,11 @@ fn read(names: &[Ident], types: &[Type]) -> Tokens {
 /// The doc comment as one line.
 fn documentation(attributes: &[Attribute]) -> String {
     let lines = attributes.iter().filter_map(|attribute| match &attribute.meta {
-        Meta::NameValue(MetaNameValue { path, value: Expr::Lit(ExprLit { lit: Lit::Str(text), .. }), .. }) => {
-            path.is_ident("doc").then(|| text.value().trim().to_owned())
-        }
+        Meta::NameValue(MetaNameValue {
+            path,
+            value: Expr::Lit(ExprLit { lit: Lit::Str(text), .. }),
+            ..
+        }) => path.is_ident("doc").then(|| text.value().trim().to_owned()),
         _ => None,
     });
     lines.collect::<Vec<_>>().join(" ").trim().to_owned()

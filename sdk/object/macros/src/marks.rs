@@ -38,15 +38,19 @@ impl Mark {
     pub(crate) fn id(&self) -> Result<Option<u32>> {
         let (kind, error) = (self.kind, |text: String| Err(Error::new_spanned(&self.meta, text)));
         if WITHOUT_ID.contains(&kind) {
-            let text = format!("clients cannot call this method, so it has no id: write `#[{kind}]`");
+            let text =
+                format!("clients cannot call this method, so it has no id: write `#[{kind}]`");
             return self.meta.require_path_only().map_or_else(|_| error(text), |_| Ok(None));
         }
         match self.options() {
             Ok((id, Some(word))) if word != "payable" || kind != "mutator" || id == 0 => error(
-                "only the word `payable` may follow an id, and only that of a mutator: `#[mutator(1, payable)]`"
+                "only the word `payable` may follow an id, and only that of a mutator: \
+                 `#[mutator(1, payable)]`"
                     .to_owned(),
             ),
-            Ok((FIRST_RESERVED.., _)) => error(format!("ids from {FIRST_RESERVED:#X} on are reserved for the SDK")),
+            Ok((FIRST_RESERVED.., _)) => {
+                error(format!("ids from {FIRST_RESERVED:#X} on are reserved for the SDK"))
+            }
             Ok((id, _)) => Ok(Some(id)),
             Err(_) => error(format!("a method for clients has a number as its id: `#[{kind}(1)]`")),
         }
@@ -56,10 +60,11 @@ impl Mark {
 /// The predicate under which an item with these attributes is compiled.
 pub(crate) fn condition(attributes: &[Attribute]) -> Tokens {
     let all = attributes.iter().flat_map(|attribute| unfold(&attribute.meta, quote!(all())));
-    let predicates = all.filter(|(meta, _)| meta.path().is_ident("cfg")).filter_map(|(meta, applies)| {
-        let predicate = &meta.require_list().ok()?.tokens;
-        Some(quote!(any(not(#applies), #predicate)))
-    });
+    let predicates =
+        all.filter(|(meta, _)| meta.path().is_ident("cfg")).filter_map(|(meta, applies)| {
+            let predicate = &meta.require_list().ok()?.tokens;
+            Some(quote!(any(not(#applies), #predicate)))
+        });
     quote!(all(#(#predicates),*))
 }
 
@@ -89,7 +94,8 @@ fn kind(meta: &Meta) -> Option<&'static str> {
     WITH_ID.into_iter().chain(WITHOUT_ID).find(|kind| name == *kind)
 }
 
-/// The attributes within a `cfg_attr`, or else the attribute itself, each with the predicate under which it applies.
+/// The attributes within a `cfg_attr`, or else the attribute itself, each with the predicate under
+/// which it applies.
 fn unfold(meta: &Meta, outer: Tokens) -> Vec<(Meta, Tokens)> {
     let list = meta.require_list().ok().filter(|list| list.path.is_ident("cfg_attr"));
     let parse = |input: ParseStream| {

@@ -1,10 +1,14 @@
-//! `#[shared_object]` on an `impl`: a description and a handler for each marked method, in their [`slots`].
+//! `#[shared_object]` on an `impl`: a description and a handler for each marked method, in their
+//! [`slots`].
 
 use proc_macro2::{Span, TokenStream as Tokens, TokenTree};
 use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
-use syn::{Error, FnArg, Ident, ImplItem, ImplItemFn, ItemImpl, LitStr, Pat, Result, ReturnType, Signature, Type};
+use syn::{
+    Error, FnArg, Ident, ImplItem, ImplItemFn, ItemImpl, LitStr, Pat, Result, ReturnType,
+    Signature, Type,
+};
 
 use crate::marks::{self, Mark};
 use crate::{descriptions, documentation, read, slots};
@@ -18,7 +22,8 @@ pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
             measure(mark, method);
         }
         marked.extend(marks.into_iter().map(|mark| (mark, method.clone())));
-        let (condition, check) = (marks::condition(&method.attrs), undeclared(&object, quote!(#method)));
+        let (condition, check) =
+            (marks::condition(&method.attrs), undeclared(&object, quote!(#method)));
         checks.extend(quote!(#[cfg(#condition)] { #check }));
     }
     // The item itself always stays, so that one mistake gives one error.
@@ -32,10 +37,13 @@ pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
     }
 }
 
-/// Lets a unit test, which calls the method directly, see the sizes of its arguments and its answer. This adds no code to a module.
+/// Lets a unit test, which calls the method directly, see the sizes of its arguments and its
+/// answer. This adds no code to a module.
 fn measure(mark: &Mark, method: &mut ImplItemFn) {
     let (kind, is_payable) = (mark.kind, mark.is_payable());
-    let (Ok((names, types)), None) = (arguments(kind, &method.sig), method.sig.constness) else { return };
+    let (Ok((names, types)), None) = (arguments(kind, &method.sig), method.sig.constness) else {
+        return;
+    };
     let (count, returns, body) = (names.len(), returns(&method.sig), &method.block);
     method.block.stmts = syn::parse_quote_spanned! { Span::mixed_site() =>
         ::smt_object::dispatch::measure_arguments(#is_payable, |to| {
@@ -58,10 +66,14 @@ fn fill_slots(marked: &[(Mark, ImplItemFn)]) -> Result<Tokens> {
                 continue;
             }
             Some(id) => (slots::of(id), group(entry(Some(id), mark, method)?)),
-            None if mark.kind == "init" => (slots::only(mark.kind), group(entry(None, mark, method)?)),
+            None if mark.kind == "init" => {
+                (slots::only(mark.kind), group(entry(None, mark, method)?))
+            }
             None => (slots::only(mark.kind), hook(mark.kind, &method.sig)?),
         };
-        filled.extend(quote_spanned!(mark.meta.span() => #[cfg(#condition)] pub(crate) const #slot: #value;));
+        filled.extend(
+            quote_spanned!(mark.meta.span() => #[cfg(#condition)] pub(crate) const #slot: #value;),
+        );
     }
     if let Some(slot) = lowest.map(slots::of) {
         let (conditions, entries): (Vec<_>, Vec<_>) = large.into_iter().unzip();
@@ -78,7 +90,10 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
     let (arguments, mut types) = arguments(kind, signature)?;
     if kind == "receiver" {
         if types.len() != 1 {
-            return Err(Error::new_spanned(signature, "a receiver takes one argument: `payment: Payment`"));
+            return Err(Error::new_spanned(
+                signature,
+                "a receiver takes one argument: `payment: Payment`",
+            ));
         }
         // With another type, the call below does not compile.
         types = vec![syn::parse_quote!(::smt_object::Payment)];
@@ -94,9 +109,11 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
         open = quote_spanned!(of.span() => let #name: #of = #name.open()?;);
         *of = syn::parse_quote!(::smt_object::reach::Reply);
     }
-    if id == Some(0) && !(kind == "mutator" && arguments.is_empty() && quote!(#returns).to_string() == "bool") {
-        let text =
-            "the id 0 is for upgrades: `#[mutator(0)] pub fn upgrade(&mut self) -> bool`, called until it returns true";
+    if id == Some(0)
+        && !(kind == "mutator" && arguments.is_empty() && quote!(#returns).to_string() == "bool")
+    {
+        let text = "the id 0 is for upgrades: `#[mutator(0)] pub fn upgrade(&mut self) -> bool`, \
+                    called until it returns true";
         return Err(Error::new_spanned(signature, text));
     }
     let (name, text) = (&signature.ident, documentation(&method.attrs));
@@ -105,7 +122,10 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
     let access = if kind == "getter" { quote!(view) } else { quote!(change) };
     let (id, encode) = match id {
         Some(id) => (quote!(#id), quote!(<#returns as ::smt_object::call::Answer>::into_bytes)),
-        None => (quote!(::smt_object::dispatch::INIT), quote!(::smt_object::call::no_answer::<#returns>)),
+        None => (
+            quote!(::smt_object::dispatch::INIT),
+            quote!(::smt_object::call::no_answer::<#returns>),
+        ),
     };
     // With this span, arguments can have the names of the variables here.
     Ok(quote_spanned! { Span::mixed_site() =>
@@ -132,7 +152,10 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
 /// The type and value of the slot for `#[joined]` or `#[left]`.
 fn hook(kind: &str, signature: &Signature) -> Result<Tokens> {
     if arguments(kind, signature)?.0.len() != 1 {
-        return Err(Error::new_spanned(signature, format!("a `#[{kind}]` method takes one argument: `user: Address`")));
+        return Err(Error::new_spanned(
+            signature,
+            format!("a `#[{kind}]` method takes one argument: `user: Address`"),
+        ));
     }
     let (name, returns) = (&signature.ident, returns(signature));
     Ok(quote_spanned! { Span::mixed_site() =>
@@ -147,9 +170,17 @@ fn arguments(kind: &str, signature: &Signature) -> Result<(Vec<Ident>, Vec<Type>
     let mutates = kind != "getter";
     match signature.receiver() {
         Some(of) if of.reference.is_some() && of.mutability.is_some() == mutates => (),
-        _ if mutates => return Err(Error::new_spanned(signature, format!("a `#[{kind}]` method takes `&mut self`"))),
+        _ if mutates => {
+            return Err(Error::new_spanned(
+                signature,
+                format!("a `#[{kind}]` method takes `&mut self`"),
+            ));
+        }
         _ => {
-            return Err(Error::new_spanned(signature, "a getter takes `&self`; only a mutator can change the object"));
+            return Err(Error::new_spanned(
+                signature,
+                "a getter takes `&self`; only a mutator can change the object",
+            ));
         }
     }
     let (mut names, mut types) = (Vec::new(), Vec::new());
@@ -159,7 +190,10 @@ fn arguments(kind: &str, signature: &Signature) -> Result<(Vec<Ident>, Vec<Type>
             return Err(Error::new_spanned(argument, "an argument has a name, which clients see"));
         };
         if argument.attrs.iter().any(|attribute| attribute.path().is_ident("cfg")) {
-            return Err(Error::new_spanned(argument, "put `#[cfg]` on the method, not on one of its arguments"));
+            return Err(Error::new_spanned(
+                argument,
+                "put `#[cfg]` on the method, not on one of its arguments",
+            ));
         }
         names.push(name.ident.clone());
         types.push((*argument.ty).clone());
@@ -174,7 +208,8 @@ fn returns(signature: &Signature) -> Type {
     }
 }
 
-/// Checks that no `emit("name", …)` in the code names a declared event, because it could send another type than clients expect.
+/// Checks that no `emit("name", …)` in the code names a declared event, because it could send
+/// another type than clients expect.
 fn undeclared(object: &Type, code: Tokens) -> Tokens {
     let (mut checks, mut before) = (Tokens::new(), [String::new(), String::new()]);
     for token in code {
@@ -185,8 +220,11 @@ fn undeclared(object: &Type, code: Tokens) -> Tokens {
         };
         let [receiver, function] = std::mem::take(&mut before);
         let first = group.stream().into_iter().take(1).collect();
-        if let (true, Ok(name)) = (function == "emit" && receiver != ".", syn::parse2::<LitStr>(first)) {
-            let text = format!("the event `{0}` is declared: write `self.{0}.emit(&value)`", name.value());
+        if let (true, Ok(name)) =
+            (function == "emit" && receiver != ".", syn::parse2::<LitStr>(first))
+        {
+            let text =
+                format!("the event `{0}` is declared: write `self.{0}.emit(&value)`", name.value());
             checks.extend(quote_spanned! { name.span() =>
                 const _: () = assert!(
                     !::smt_object::description::declares(<#object as ::smt_object::state::State>::FIELDS, #name), "{}", #text

@@ -10,15 +10,19 @@ use crate::{documentation, named, slots};
 /// Most bytes of a field's name: it stands in the key of each entry.
 const NAME_BYTES_MAX: usize = 64;
 
-/// Hands the struct to [`derive()`], because the compiler applies `#[cfg]` to the input of a derive, but not to that of an attribute.
+/// Hands the struct to [`derive()`], because the compiler applies `#[cfg]` to the input of a
+/// derive, but not to that of an attribute.
 pub(crate) fn attribute(item: &ItemStruct) -> Tokens {
     let derives_default = |attribute: &Attribute| {
         let list = attribute.meta.require_list().ok().filter(|list| list.path.is_ident("derive"));
-        list.is_some_and(|list| list.tokens.clone().into_iter().any(|token| token.to_string() == "Default"))
+        list.is_some_and(|list| {
+            list.tokens.clone().into_iter().any(|token| token.to_string() == "Default")
+        })
     };
     let name = &item.ident;
     let text = format!(
-        "a new `{name}` does not use `impl Default for {name}`: remove it, and set the first state in `#[init] fn init(&mut self)`"
+        "a new `{name}` does not use `impl Default for {name}`: remove it, and set the first \
+         state in `#[init] fn init(&mut self)`"
     );
     let check = quote_spanned! { name.span() =>
         const _: () = {
@@ -28,7 +32,8 @@ pub(crate) fn attribute(item: &ItemStruct) -> Tokens {
         };
     };
     // A derived `Default` gives what a new object has anyway.
-    let check = (item.generics.params.is_empty() && !item.attrs.iter().any(derives_default)).then_some(check);
+    let check = (item.generics.params.is_empty() && !item.attrs.iter().any(derives_default))
+        .then_some(check);
     quote!(#[derive(::smt_object::SharedObject)] #item #check)
 }
 
@@ -39,8 +44,12 @@ pub(crate) fn derive(item: &ItemStruct) -> Result<Tokens> {
     let (name, text) = (&item.ident, documentation(&item.attrs));
     let (fields, types) = named(&item.fields)?;
     let names: Vec<_> = fields.iter().map(|field| field.unraw().to_string()).collect();
-    if let Some(long) = fields.iter().find(|field| field.unraw().to_string().len() > NAME_BYTES_MAX) {
-        return Err(Error::new_spanned(long, format!("the name of a field has at most {NAME_BYTES_MAX} bytes")));
+    if let Some(long) = fields.iter().find(|field| field.unraw().to_string().len() > NAME_BYTES_MAX)
+    {
+        return Err(Error::new_spanned(
+            long,
+            format!("the name of a field has at most {NAME_BYTES_MAX} bytes"),
+        ));
     }
     let texts = item.fields.iter().map(|field| documentation(&field.attrs));
     let methods = methods(name, &types);

@@ -6,7 +6,8 @@ use syn::ext::IdentExt;
 use syn::meta::ParseNestedMeta;
 use syn::parse::Parse;
 use syn::{
-    Data, DataStruct, DeriveInput, Error, Fields, GenericArgument, Ident, Meta, PathArguments, Result, Token, Type,
+    Data, DataStruct, DeriveInput, Error, Fields, GenericArgument, Ident, Meta, PathArguments,
+    Result, Token, Type,
 };
 
 /// Most bytes of an index's name: it stands in the key of each entry.
@@ -14,9 +15,11 @@ const NAME_BYTES_MAX: usize = 64;
 /// Most fields of a key or an index.
 const PARTS_MAX: usize = 6;
 /// The methods of `Table`, which would hide an index with their name.
-const TAKEN: &str = "contains get insert insert_with_key is_empty iter keys len prefix query range remove starts_with try_insert try_update update";
+const TAKEN: &str = "contains get insert insert_with_key is_empty iter keys len prefix query \
+                     range remove starts_with try_insert try_update update";
 
-const USAGE: &str = "an index names one field or several: `#[index(by_owner = owner, by_due = (due, id))]`";
+const USAGE: &str =
+    "an index names one field or several: `#[index(by_owner = owner, by_due = (due, id))]`";
 
 /// A field in a key or an index.
 struct Part {
@@ -35,7 +38,10 @@ struct Index {
 pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
     let name = &item.ident;
     let Data::Struct(DataStruct { fields: fields @ Fields::Named(_), .. }) = &item.data else {
-        return Err(Error::new_spanned(name, "a row is a struct with named fields; for other values use a `Map`"));
+        return Err(Error::new_spanned(
+            name,
+            "a row is a struct with named fields; for other values use a `Map`",
+        ));
     };
     if !item.generics.params.is_empty() {
         return Err(Error::new_spanned(&item.generics, "a row has no type parameters"));
@@ -44,7 +50,8 @@ pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
     let (key_type, key_names, write_key) = (type_of(&key), names(&key), write(&key));
     let described = indexes.iter().map(|index| describe(index, &key));
     let (places, writes) = (0..indexes.len(), indexes.iter().map(|index| write(&index.parts)));
-    let checks = key.iter().chain(indexes.iter().flat_map(|index| &index.parts)).map(refuse_unordered);
+    let checks =
+        key.iter().chain(indexes.iter().flat_map(|index| &index.parts)).map(refuse_unordered);
     let set_number = is_auto.then(|| set_number(&key[0]));
     let accessors = (!indexes.is_empty()).then(|| accessors(item, &indexes));
     Ok(quote_spanned! { Span::mixed_site() =>
@@ -76,7 +83,10 @@ fn key(row: &Ident, fields: &Fields) -> Result<(Vec<Part>, bool)> {
     for field in fields {
         let find = |word| field.attrs.iter().find(|attribute| attribute.path().is_ident(word));
         if let Some(misplaced) = find("index").or(find("unique")) {
-            return Err(Error::new_spanned(misplaced, format!("this belongs above the struct, and {USAGE}")));
+            return Err(Error::new_spanned(
+                misplaced,
+                format!("this belongs above the struct, and {USAGE}"),
+            ));
         }
         let (Some(mark), Some(name)) = (find("key"), &field.ident) else { continue };
         match &mark.meta {
@@ -87,12 +97,14 @@ fn key(row: &Ident, fields: &Fields) -> Result<(Vec<Part>, bool)> {
         parts.push(Part { name: name.clone(), of: field.ty.clone(), is_optional: false });
     }
     match parts.len() {
-        0 => {
-            Err(Error::new_spanned(row, "a row needs a key: mark a field with `#[key]`, or add `#[key(auto)] id: u64`"))
-        }
-        2.. if is_auto => {
-            Err(Error::new_spanned(row, "an automatic key is the only key; put the other fields into an index"))
-        }
+        0 => Err(Error::new_spanned(
+            row,
+            "a row needs a key: mark a field with `#[key]`, or add `#[key(auto)] id: u64`",
+        )),
+        2.. if is_auto => Err(Error::new_spanned(
+            row,
+            "an automatic key is the only key; put the other fields into an index",
+        )),
         1..=PARTS_MAX => Ok((parts, is_auto)),
         _ => Err(Error::new_spanned(row, format!("a key has at most {PARTS_MAX} fields"))),
     }
@@ -107,13 +119,16 @@ fn indexes(item: &DeriveInput, fields: &Fields) -> Result<Vec<Index>> {
         }
         attribute.parse_nested_meta(|meta| {
             let name = meta.path.require_ident()?.clone();
-            if TAKEN.split(' ').any(|method| name == method) || indexes.iter().any(|other| other.name == name) {
+            if TAKEN.split(' ').any(|method| name == method)
+                || indexes.iter().any(|other| other.name == name)
+            {
                 return Err(meta.error(format!("the table already has a method `{name}`")));
             }
             let listed = listed(&meta).map_err(|error| Error::new(error.span(), USAGE))?;
             if name.to_string().len() > NAME_BYTES_MAX || !(1..=PARTS_MAX).contains(&listed.len()) {
                 return Err(meta.error(format!(
-                    "an index has 1 to {PARTS_MAX} fields, and a name of at most {NAME_BYTES_MAX} bytes"
+                    "an index has 1 to {PARTS_MAX} fields, and a name of at most {NAME_BYTES_MAX} \
+                     bytes"
                 )));
             }
             let parts = listed.into_iter().map(|name| part(name, fields)).collect();
@@ -138,8 +153,10 @@ fn listed(meta: &ParseNestedMeta) -> Result<Vec<Ident>> {
 
 fn part(name: Ident, fields: &Fields) -> Part {
     let Some(field) = fields.iter().find(|field| field.ident.as_ref() == Some(&name)) else {
-        // The row and its indexes still exist. The name is no type, and the compiler reports no uses of a type that it cannot find.
-        let error = Error::new_spanned(&name, format!("the row has no field `{name}`")).into_compile_error();
+        // The row and its indexes still exist. The name is no type, and the compiler reports no
+        // uses of a type that it cannot find.
+        let error = Error::new_spanned(&name, format!("the row has no field `{name}`"))
+            .into_compile_error();
         return Part { of: Type::Verbatim(quote!((#error, #name))), name, is_optional: false };
     };
     let inner = inside_option(&field.ty);
@@ -168,7 +185,8 @@ fn type_of(parts: &[Part]) -> Tokens {
 /// Writes the fields as a value of [`type_of`], without cloning them.
 fn write(parts: &[Part]) -> Tokens {
     let (span, count) = (Span::mixed_site(), parts.len());
-    let values: Vec<_> = (0..count).map(|place| format_ident!("part{place}", span = span)).collect();
+    let values: Vec<_> =
+        (0..count).map(|place| format_ident!("part{place}", span = span)).collect();
     let bindings = parts.iter().zip(&values).map(|(Part { name, of, is_optional }, value)| match is_optional {
         _ if matches!(of, Type::Verbatim(_)) => quote_spanned!(span => let #value = &();),
         true => quote_spanned!(span => let ::core::option::Option::Some(#value) = &self.#name else { return };),
@@ -192,7 +210,8 @@ fn describe(Index { name, parts, is_unique }: &Index, key: &[Part]) -> Tokens {
 
 fn refuse_unordered(Part { name, of, .. }: &Part) -> Tokens {
     let text = format!(
-        "`{name}` cannot be in a key or an index: round floats to integers, and sort an enum's variants by their discriminants"
+        "`{name}` cannot be in a key or an index: round floats to integers, and sort an enum's \
+         variants by their discriminants"
     );
     quote_spanned!(name.span() => const _: () = assert!(::smt_object::table::is_ordered(<#of as ::smt_object::Data>::TYPE), #text);)
 }
@@ -212,8 +231,11 @@ fn set_number(Part { name, of, .. }: &Part) -> Tokens {
 
 /// A trait that gives the table a method for each index.
 fn accessors(DeriveInput { ident: row, vis, .. }: &DeriveInput, indexes: &[Index]) -> Tokens {
-    let (name, text) = (format_ident!("{row}Indexes"), format!("The indexes of a table of [`{row}`]."));
-    let texts = indexes.iter().map(|index| format!("The rows in the order of `{}`.", names(&index.parts).join(", ")));
+    let (name, text) =
+        (format_ident!("{row}Indexes"), format!("The indexes of a table of [`{row}`]."));
+    let texts = indexes
+        .iter()
+        .map(|index| format!("The rows in the order of `{}`.", names(&index.parts).join(", ")));
     let signature = |Index { name, parts, .. }: &Index| {
         let key = type_of(parts);
         quote!(fn #name(&self) -> ::smt_object::table::Query<#key, #row>)

@@ -1,7 +1,8 @@
 //! How the struct's macro finds methods that it cannot see.
 //!
-//! A macro sees only its own item, and may keep no state. So each `impl` block puts its methods into associated constants, the *slots*, whose
-//! names follow from the ids. The struct's macro names every slot, and a trait supplies those that no block has defined. The compiler refuses a
+//! A macro sees only its own item, and may keep no state. So each `impl` block puts its methods
+//! into associated constants, the *slots*, whose names follow from the ids. The struct's macro
+//! names every slot, and a trait supplies those that no block has defined. The compiler refuses a
 //! slot that is defined twice and prints its name, so the names are written as messages.
 
 use quote::format_ident;
@@ -10,7 +11,8 @@ use syn::Ident;
 /// Each id below this has a slot of its own.
 pub(crate) const OWN: u32 = 256;
 
-/// A block's larger ids share one of so many slots. It is prime, so that blocks that start at round numbers get different ones.
+/// A block's larger ids share one of so many slots. It is prime, so that blocks that start at round
+/// numbers get different ones.
 const SHARED: u32 = 251;
 
 /// The slot of an id. For a large one, pass the lowest large id of its block.

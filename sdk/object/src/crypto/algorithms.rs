@@ -1,4 +1,5 @@
-//! The hash and the signature schemes behind the host functions. The node and unit tests compile this same file, so they always agree.
+//! The hash and the signature schemes behind the host functions. The node and unit tests compile
+//! this same file, so they always agree.
 
 use ed25519_dalek::{Signature, VerifyingKey};
 use ring::digest::{SHA256, digest};
@@ -10,15 +11,18 @@ pub(crate) fn sha256(bytes: &[u8]) -> [u8; 32] {
 
 /// Follows the strict rules, which also refuse a key or an `R` of small order.
 pub(crate) fn ed25519_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
-    let (Ok(key), Ok(signature)) = (VerifyingKey::try_from(key), Signature::from_slice(signature)) else {
+    let (Ok(key), Ok(signature)) = (VerifyingKey::try_from(key), Signature::from_slice(signature))
+    else {
         return false;
     };
     key.verify_strict(message, &signature).is_ok()
 }
 
-/// The length tells the two forms of a signature apart. One in DER has 64 bytes only if r and s happen to begin with five or more zero bytes
-/// together, which is less likely than one in a hundred billion.
+/// The length tells the two forms of a signature apart. One in DER has 64 bytes only if r and s
+/// happen to begin with five or more zero bytes together, which is less likely than one in a
+/// hundred billion.
 pub(crate) fn p256_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
-    let form = if signature.len() == 64 { &ECDSA_P256_SHA256_FIXED } else { &ECDSA_P256_SHA256_ASN1 };
+    let form =
+        if signature.len() == 64 { &ECDSA_P256_SHA256_FIXED } else { &ECDSA_P256_SHA256_ASN1 };
     UnparsedPublicKey::new(form, key).verify(message, signature).is_ok()
 }

@@ -6,9 +6,11 @@ use super::{Data, write_array};
 use crate::cbor::{self, Malformed, Reader, Writer};
 use crate::description::Type;
 
-/// `None` is null. A value that can itself be null is wrapped in a tuple, which tells `Some(None)` from `None`.
+/// `None` is null. A value that can itself be null is wrapped in a tuple, which tells `Some(None)`
+/// from `None`.
 impl<T: Data> Data for Option<T> {
-    const TYPE: &'static Type = &Type::Option(if T::TYPE.can_be_null() { <(T,)>::TYPE } else { T::TYPE });
+    const TYPE: &'static Type =
+        &Type::Option(if T::TYPE.can_be_null() { <(T,)>::TYPE } else { T::TYPE });
     fn write(&self, to: &mut Writer) {
         let Some(value) = self else { return ().write(to) };
         if const { T::TYPE.can_be_null() } {
@@ -38,7 +40,8 @@ impl<T: Data> Data for Box<T> {
 }
 
 impl<T: Data> Data for Vec<T> {
-    const TYPE: &'static Type = &if T::IS_BYTE { Type::Plain("bytes") } else { Type::List(T::TYPE) };
+    const TYPE: &'static Type =
+        &if T::IS_BYTE { Type::Plain("bytes") } else { Type::List(T::TYPE) };
     fn write(&self, to: &mut Writer) {
         T::write_many(self, to);
     }
@@ -48,7 +51,8 @@ impl<T: Data> Data for Vec<T> {
 }
 
 impl<T: Data, const LEN: usize> Data for [T; LEN] {
-    const TYPE: &'static Type = &if T::IS_BYTE { Type::Bytes(LEN) } else { Type::Array(T::TYPE, LEN) };
+    const TYPE: &'static Type =
+        &if T::IS_BYTE { Type::Bytes(LEN) } else { Type::Array(T::TYPE, LEN) };
     fn write(&self, to: &mut Writer) {
         T::write_many(self, to);
     }

@@ -1,4 +1,5 @@
-//! Integers and floats. A number has the same bytes in each type that holds it, so an upgrade can widen a type.
+//! Integers and floats. A number has the same bytes in each type that holds it, so an upgrade can
+//! widen a type.
 
 use super::Data;
 use crate::cbor::{self, Malformed, Reader, Writer};
@@ -36,7 +37,8 @@ integers!(u8 {
 /// The major type and number of an integer that CBOR has: from −2⁶⁴ to 2⁶⁴ − 1.
 fn head(number: impl TryInto<i128>) -> Option<(u8, u64)> {
     let number = number.try_into().ok()?;
-    let (major, number) = if number < 0 { (cbor::NEGATIVE, !number) } else { (cbor::UNSIGNED, number) };
+    let (major, number) =
+        if number < 0 { (cbor::NEGATIVE, !number) } else { (cbor::UNSIGNED, number) };
     Some((major, number.try_into().ok()?))
 }
 
@@ -79,14 +81,22 @@ impl Data for f64 {
         }
         let [_, bytes @ ..] = from.chunk::<9>()?;
         let number = f64::from_be_bytes(*bytes);
-        if number.is_nan() && *bytes != f64::NAN.to_be_bytes() { Err(Malformed) } else { Ok(number) }
+        if number.is_nan() && *bytes != f64::NAN.to_be_bytes() {
+            Err(Malformed)
+        } else {
+            Ok(number)
+        }
     }
 }
 
 #[inline(never)]
 fn whole_float(from: &mut Reader) -> Result<f64, Malformed> {
     let number = from.signed()?;
-    if number.unsigned_abs() <= 1 << f64::MANTISSA_DIGITS { Ok(number as f64) } else { Err(Malformed) }
+    if number.unsigned_abs() <= 1 << f64::MANTISSA_DIGITS {
+        Ok(number as f64)
+    } else {
+        Err(Malformed)
+    }
 }
 
 impl Data for f32 {

@@ -61,7 +61,10 @@ fn values_have_the_bytes_of_the_standard() {
 fn the_text_of_an_address_has_all_its_bytes() {
     let address = Address(core::array::from_fn(|place| place as u8 * 8 + 1));
     let text = "0109111921293139414951596169717981899199a1a9b1b9c1c9d1d9e1e9f1f9";
-    assert_eq!([address.to_string(), format!("{address:?}"), address.short()], [text, text, "01091119"]);
+    assert_eq!(
+        [address.to_string(), format!("{address:?}"), address.short()],
+        [text, text, "01091119"]
+    );
 }
 
 #[test]
@@ -76,7 +79,10 @@ fn other_forms_of_a_value_are_refused() {
     assert_eq!(Vec::<u16>::from_bytes(&[0x9f, 0xff]), Err(Malformed), "an array of unknown length");
     let long = [0x9b, 255, 255, 255, 255, 255, 255, 255, 255];
     assert_eq!(Vec::<u16>::from_bytes(&long), Err(Malformed), "an array longer than its bytes");
-    assert!(f64::from_bytes(&[0xfb, 0x7f, 0xf8, 0, 0, 0, 0, 0, 1]).is_err(), "another bit pattern of NaN");
+    assert!(
+        f64::from_bytes(&[0xfb, 0x7f, 0xf8, 0, 0, 0, 0, 0, 1]).is_err(),
+        "another bit pattern of NaN"
+    );
     assert!(f64::from_bytes(&(-f64::NAN).to_bytes()).is_ok_and(f64::is_nan));
 }
 
@@ -101,9 +107,15 @@ fn only_options_can_be_missing_from_older_bytes() {
     assert_eq!(Grid::from_bytes(&[0x81, 0x41, 9]), Ok(Grid { from: [9u8], count: Id(None) }));
     assert_eq!(Stage::from_bytes(&[0x82, 1, 9]), Ok(Stage::Leased { to: 9u8, count: None }));
     assert_eq!(Stage::<u8>::from_bytes(&[2]), Ok(Stage::Done(None)));
-    for bytes in
-        [&[1][..], &[3], &[0x80], &[0x81, 0], &[0x82, 0, 0], &[0x84, 1, 1, 1, 1], &[0x1b, 0, 0, 0, 1, 0, 0, 0, 0]]
-    {
+    for bytes in [
+        &[1][..],
+        &[3],
+        &[0x80],
+        &[0x81, 0],
+        &[0x82, 0, 0],
+        &[0x84, 1, 1, 1, 1],
+        &[0x1b, 0, 0, 0, 1, 0, 0, 0, 0],
+    ] {
         assert_eq!(Stage::<u8>::read(&mut Reader(bytes)), Err(Malformed), "{bytes:?}");
     }
 }
@@ -111,7 +123,10 @@ fn only_options_can_be_missing_from_older_bytes() {
 #[test]
 fn containers_have_their_documented_bytes() {
     check((vec![200u8], [200u8], vec![Id(1u8)]), &[0x83, 0x41, 200, 0x41, 200, 0x81, 1]);
-    check((Box::new(1u8), VecDeque::from([2u8]), BTreeSet::from([3i8, -1])), &[0x83, 1, 0x81, 2, 0x82, 0x20, 3]);
+    check(
+        (Box::new(1u8), VecDeque::from([2u8]), BTreeSet::from([3i8, -1])),
+        &[0x83, 1, 0x81, 2, 0x82, 0x20, 3],
+    );
     check(BTreeMap::from([(2u8, true), (1, false)]), &[0x82, 0x82, 1, 0xf4, 0x82, 2, 0xf5]);
     check([None, Some(None), Some(Some(1u8))], &[0x83, 0xf6, 0x81, 0xf6, 0x81, 1]);
     check([None, Some(Marker)], &[0x82, 0xf6, 0x81, 0xf6]);
@@ -132,10 +147,17 @@ fn a_wider_type_reads_the_bytes_of_a_narrower_one() {
     check(1u128 << 64, &(1u128 << 64).to_be_bytes().to_bytes());
     check(u128::MAX, &[255u8; 16].to_bytes());
     check(i128::MIN, &i128::MIN.to_be_bytes().to_bytes());
-    assert_eq!(i128::from_bytes(&[255u8; 16].to_bytes()), Err(Malformed), "−1 is an integer of CBOR");
+    assert_eq!(
+        i128::from_bytes(&[255u8; 16].to_bytes()),
+        Err(Malformed),
+        "−1 is an integer of CBOR"
+    );
     assert_eq!(u128::from_bytes(&[0x20]), Err(Malformed));
     check(1.5f32, &1.5f64.to_bytes());
-    assert_eq!([0.1, 1e39].map(|wide: f64| f32::from_bytes(&wide.to_bytes())), [Ok(0.1), Err(Malformed)]);
+    assert_eq!(
+        [0.1, 1e39].map(|wide: f64| f32::from_bytes(&wide.to_bytes())),
+        [Ok(0.1), Err(Malformed)]
+    );
     check('🦀', &"🦀".to_owned().to_bytes());
     assert_eq!(char::from_bytes(&"ab".to_owned().to_bytes()), Err(Malformed));
 }

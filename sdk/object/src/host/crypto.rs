@@ -1,4 +1,5 @@
-//! The host functions for hashes and signatures in a unit test. They also work outside a call, so that a test can prepare its data.
+//! The host functions for hashes and signatures in a unit test. They also work outside a call, so
+//! that a test can prepare its data.
 
 use super::limits::*;
 use super::machine::{fail, is_running, with};
@@ -26,7 +27,10 @@ pub fn p256_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
 /// Checks the lengths of the inputs, and pays for them and for the work.
 fn admit(price: u64, inputs: &[&[u8]]) {
     if let Some(long) = inputs.iter().find(|input| input.len() > ARGUMENT_BYTES_MAX) {
-        fail("too_long", &format!("{} bytes where at most {ARGUMENT_BYTES_MAX} are allowed", long.len()));
+        fail(
+            "too_long",
+            &format!("{} bytes where at most {ARGUMENT_BYTES_MAX} are allowed", long.len()),
+        );
     }
     let bytes: usize = inputs.iter().map(|input| input.len()).sum();
     if is_running() {
@@ -36,7 +40,8 @@ fn admit(price: u64, inputs: &[&[u8]]) {
 
 #[cfg(not(feature = "crypto"))]
 mod algorithms {
-    const ADVICE: &str = r#"to hash and verify in tests, add `features = ["crypto"]` to smt-object in Cargo.toml"#;
+    const ADVICE: &str =
+        r#"to hash and verify in tests, add `features = ["crypto"]` to smt-object in Cargo.toml"#;
 
     pub(super) fn sha256(_: &[u8]) -> [u8; 32] {
         panic!("{ADVICE}")

@@ -1,10 +1,12 @@
-//! The network's limits and prices, as unit tests apply them. A test of the ledger compares them with its own.
+//! The network's limits and prices, as unit tests apply them. A test of the ledger compares them
+//! with its own.
 
 use crate::cbor::{BYTES, FLOAT, Reader, TEXT};
 
 /// Most fuel of a call.
 pub const FUEL_MAX: u64 = 10_000_000;
-/// The gas of a message without money, unless its sender declares another amount. A message runs with as much fuel as it has gas.
+/// The gas of a message without money, unless its sender declares another amount. A message runs
+/// with as much fuel as it has gas.
 pub const MESSAGE_GAS: u64 = 1_000_000;
 /// The gas of a message with money.
 pub const FEE_GAS: u64 = 2_000_000;
@@ -60,7 +62,8 @@ pub const INPUT_FUEL: u64 = 1_000;
 /// Fuel of each bit that is set in a public input.
 pub const INPUT_BIT_FUEL: u64 = 200;
 
-// The rest are estimates of what a native test cannot count. The same test compares the sums with the fuel of a real module.
+// The rest are estimates of what a native test cannot count. The same test compares the sums with
+// the fuel of a real module.
 
 /// Starting a module of about 55 KiB.
 pub(super) const START_FUEL: u64 = 40_000;

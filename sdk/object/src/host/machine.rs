@@ -1,4 +1,5 @@
-//! Runs the calls of a unit test: counts their fuel, ends them where the network would, and rolls back those that fail.
+//! Runs the calls of a unit test: counts their fuel, ends them where the network would, and rolls
+//! back those that fail.
 
 use std::any::Any;
 use std::cell::RefCell;
@@ -65,8 +66,14 @@ impl From<Failure> for Refusal {
     }
 }
 
-/// Runs an operation or a query, which must not panic outside of [`enter`]. Also returns the fuel that it has used.
-pub(crate) fn run<A>(shard: &mut Arc<Shard>, is_query: bool, fuel: u64, act: impl FnOnce() -> A) -> (A, u64) {
+/// Runs an operation or a query, which must not panic outside of [`enter`]. Also returns the fuel
+/// that it has used.
+pub(crate) fn run<A>(
+    shard: &mut Arc<Shard>,
+    is_query: bool,
+    fuel: u64,
+    act: impl FnOnce() -> A,
+) -> (A, u64) {
     let (event_bytes, changed, frames, calls, undo) = Default::default();
     let machine = Machine {
         shard: std::mem::take(shard),
@@ -112,11 +119,18 @@ pub(crate) fn enter<A>(
     let outcome = catch_unwind(AssertUnwindSafe(|| {
         with(|machine| {
             machine.pay(CALL_FUEL + START_FUEL, 0);
-            machine.shard.objects.get(&object).filter(|found| !found.counters.is_destroyed).map(drop)
+            machine
+                .shard
+                .objects
+                .get(&object)
+                .filter(|found| !found.counters.is_destroyed)
+                .map(drop)
         })
         .unwrap_or_else(|| end("unknown_object", format!("there is no object at {object}")));
         let answer = act().map_err(Failure::Refused)?;
-        if with(|machine| machine.object().counters.is_destroyed && !machine.object().pending.is_empty()) {
+        if with(|machine| {
+            machine.object().counters.is_destroyed && !machine.object().pending.is_empty()
+        }) {
             end("pending", "the object cannot end before the replies to its messages have run");
         }
         Ok(answer)
@@ -125,7 +139,11 @@ pub(crate) fn enter<A>(
     with(|machine| {
         if outcome.is_err() {
             machine.event_bytes = event_bytes;
-            machine.undo.drain(undo_count..).rev().for_each(|undo| undo(Arc::make_mut(&mut machine.shard)));
+            machine
+                .undo
+                .drain(undo_count..)
+                .rev()
+                .for_each(|undo| undo(Arc::make_mut(&mut machine.shard)));
         } else if machine.object().counters.is_destroyed {
             let rest = (machine.object().owner, std::mem::take(&mut machine.counters().balance));
             if rest.1 > 0 {
@@ -141,7 +159,8 @@ pub(crate) fn enter<A>(
 pub(crate) fn handle(method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
     nest(1);
     take_arguments(arguments);
-    with(|machine| machine.object().program.handle)(method, arguments).inspect(|answer| give_answer(answer))
+    with(|machine| machine.object().program.handle)(method, arguments)
+        .inspect(|answer| give_answer(answer))
 }
 
 /// Adds the money of a message or reply to the balance of the object that has been entered.
@@ -164,7 +183,12 @@ pub(crate) fn check_payable(is_payable: bool) {
 }
 
 /// Adds an object, and runs its `init`.
-pub(crate) fn create(address: Address, new: Instance, caller: Address, arguments: &[u8]) -> Result<(), Failure> {
+pub(crate) fn create(
+    address: Address,
+    new: Instance,
+    caller: Address,
+    arguments: &[u8],
+) -> Result<(), Failure> {
     let program: Program = new.program;
     let remove = move |shard: &mut Shard| drop(shard.objects.remove(&address));
     with(|machine| {
@@ -176,10 +200,14 @@ pub(crate) fn create(address: Address, new: Instance, caller: Address, arguments
         match program.only("init") {
             Some(init) => handle(init, arguments).map(drop),
             None if arguments.len() <= 1 => Ok(()),
-            None => Err(Refusal::new("invalid_arguments", "the program has no `init` that could take arguments")),
+            None => Err(Refusal::new(
+                "invalid_arguments",
+                "the program has no `init` that could take arguments",
+            )),
         }
     };
-    enter(address, Some(caller), init).inspect_err(|_| with(|machine| remove(Arc::make_mut(&mut machine.shard))))
+    enter(address, Some(caller), init)
+        .inspect_err(|_| with(|machine| remove(Arc::make_mut(&mut machine.shard))))
 }
 
 /// Notes that a method begins or ends. Returns how many are running then; `None` outside of a call.
@@ -213,8 +241,14 @@ pub(super) fn end(kind: &str, text: impl Display) -> ! {
 }
 
 fn reason(panic: &(dyn Any + Send)) -> Refusal {
-    let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
-    panic.downcast_ref().cloned().unwrap_or_else(|| Refusal::new("panicked", text.unwrap_or_default()))
+    let text = panic
+        .downcast_ref::<String>()
+        .map(String::as_str)
+        .or(panic.downcast_ref::<&str>().copied());
+    panic
+        .downcast_ref()
+        .cloned()
+        .unwrap_or_else(|| Refusal::new("panicked", text.unwrap_or_default()))
 }
 
 /// Stands in for the network's hashes.
@@ -229,7 +263,9 @@ pub(crate) fn digest(of: impl Hash) -> [u8; 32] {
 
 pub(super) fn with<T>(act: impl FnOnce(&mut Machine) -> T) -> T {
     MACHINE.with_borrow_mut(|machine| {
-        act(machine.as_mut().expect("this works only within a call: use `Local::by` or `Local::get`"))
+        act(machine
+            .as_mut()
+            .expect("this works only within a call: use `Local::by` or `Local::get`"))
     })
 }
 
@@ -242,7 +278,10 @@ impl Machine {
         let left = self.fuel.checked_sub(price + BYTE_FUEL * bytes as u64);
         self.fuel = left.unwrap_or(0);
         if left.is_none() {
-            end("out_of_fuel", format!("the call needs more than {} fuel: do less in one call", self.fuel_max));
+            end(
+                "out_of_fuel",
+                format!("the call needs more than {} fuel: do less in one call", self.fuel_max),
+            );
         }
     }
 

@@ -25,8 +25,20 @@ mod smt {
         pub(super) fn arguments(to: *mut u8);
         pub(super) fn answer(at: *const u8, len: usize);
         pub(super) fn read(key: *const u8, key_len: usize, to: *mut u8, room: usize) -> i32;
-        pub(super) fn next(key: *const u8, key_len: usize, prefix_len: usize, to: *mut u8, room: usize) -> i32;
-        pub(super) fn previous(key: *const u8, key_len: usize, prefix_len: usize, to: *mut u8, room: usize) -> i32;
+        pub(super) fn next(
+            key: *const u8,
+            key_len: usize,
+            prefix_len: usize,
+            to: *mut u8,
+            room: usize,
+        ) -> i32;
+        pub(super) fn previous(
+            key: *const u8,
+            key_len: usize,
+            prefix_len: usize,
+            to: *mut u8,
+            room: usize,
+        ) -> i32;
         pub(super) fn write(key: *const u8, key_len: usize, at: *const u8, len: usize);
         pub(super) fn remove(key: *const u8, key_len: usize);
         pub(super) fn emit(name: *const u8, name_len: usize, at: *const u8, len: usize);
@@ -43,7 +55,13 @@ mod smt {
         pub(super) fn sponsor(member: &Address, is_member: u32);
         pub(super) fn amount() -> u64;
         pub(super) fn invoke(object: &Address, method: u32, at: *const u8, len: usize) -> usize;
-        pub(super) fn schedule(time: u64, every: u64, method: u32, at: *const u8, len: usize) -> u64;
+        pub(super) fn schedule(
+            time: u64,
+            every: u64,
+            method: u32,
+            at: *const u8,
+            len: usize,
+        ) -> u64;
         pub(super) fn cancel(number: u64);
         pub(super) fn destroy();
         pub(super) fn sha256(at: *const u8, len: usize, to: *mut [u8; 32]);
@@ -116,11 +134,15 @@ pub fn read(key: &[u8]) -> Option<Vec<u8>> {
 }
 
 pub fn next(prefix: &[u8], after: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
-    split(receive(|to, room| unsafe { smt::next(after.as_ptr(), after.len(), prefix.len(), to, room) })?)
+    split(receive(|to, room| unsafe {
+        smt::next(after.as_ptr(), after.len(), prefix.len(), to, room)
+    })?)
 }
 
 pub fn previous(prefix: &[u8], before: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
-    split(receive(|to, room| unsafe { smt::previous(before.as_ptr(), before.len(), prefix.len(), to, room) })?)
+    split(receive(|to, room| unsafe {
+        smt::previous(before.as_ptr(), before.len(), prefix.len(), to, room)
+    })?)
 }
 
 pub fn write(key: &[u8], value: &[u8]) {
@@ -224,7 +246,14 @@ pub fn poseidon(inputs: &[[u8; 32]]) -> [u8; 32] {
 
 pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[[u8; 32]]) -> bool {
     unsafe {
-        smt::groth16_verify(key.as_ptr(), key.len(), proof.as_ptr(), proof.len(), inputs.as_ptr(), inputs.len()) == 1
+        smt::groth16_verify(
+            key.as_ptr(),
+            key.len(),
+            proof.as_ptr(),
+            proof.len(),
+            inputs.as_ptr(),
+            inputs.len(),
+        ) == 1
     }
 }
 
@@ -234,7 +263,8 @@ pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
     SCRATCH.with_borrow_mut(act)
 }
 
-/// The host returns the length, or −1 if there is nothing. If the bytes do not fit, it keeps them for `arguments`.
+/// The host returns the length, or −1 if there is nothing. If the bytes do not fit, it keeps them
+/// for `arguments`.
 fn receive(ask: impl FnOnce(*mut u8, usize) -> i32) -> Option<Vec<u8>> {
     const ROOM: usize = 128;
     let mut bytes = Vec::with_capacity(ROOM);
@@ -247,7 +277,8 @@ fn receive(ask: impl FnOnce(*mut u8, usize) -> i32) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// An entry is the length of its key, the key, and the value. The value stays in its block, because memory is never freed.
+/// An entry is the length of its key, the key, and the value. The value stays in its block, because
+/// memory is never freed.
 fn split(mut entry: Vec<u8>) -> Option<(Vec<u8>, Vec<u8>)> {
     let end = 4 + u32::from_le_bytes(*entry.first_chunk()?) as usize;
     let key = entry[4..end].to_vec();

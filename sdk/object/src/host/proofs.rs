@@ -1,4 +1,5 @@
-//! The host functions for proofs in a unit test. They also work outside a call, so that a test can prepare its data.
+//! The host functions for proofs in a unit test. They also work outside a call, so that a test can
+//! prepare its data.
 
 #[cfg(feature = "zk")]
 mod permutation;
@@ -10,7 +11,10 @@ use crate::zk::elements::{Element, is_element};
 /// The Poseidon hash.
 pub fn poseidon(inputs: &[Element]) -> Element {
     if !(1..=POSEIDON_INPUTS_MAX).contains(&inputs.len()) {
-        fail("bad_element", &format!("Poseidon takes 1 to {POSEIDON_INPUTS_MAX} inputs, not {}", inputs.len()));
+        fail(
+            "bad_element",
+            &format!("Poseidon takes 1 to {POSEIDON_INPUTS_MAX} inputs, not {}", inputs.len()),
+        );
     }
     admit(inputs, POSEIDON_FUEL * (inputs.len() as u64 + 1), 32);
     arithmetic::poseidon(inputs)
@@ -19,10 +23,17 @@ pub fn poseidon(inputs: &[Element]) -> Element {
 /// Whether the proof is valid.
 pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[Element]) -> bool {
     if [key, proof, inputs.as_flattened()].iter().any(|bytes| bytes.len() > ARGUMENT_BYTES_MAX) {
-        fail("too_long", &format!("key, proof and inputs have at most {ARGUMENT_BYTES_MAX} bytes each"));
+        fail(
+            "too_long",
+            &format!("key, proof and inputs have at most {ARGUMENT_BYTES_MAX} bytes each"),
+        );
     }
     let bits: u64 = inputs.as_flattened().iter().map(|byte| u64::from(byte.count_ones())).sum();
-    admit(inputs, PROOF_FUEL + INPUT_FUEL * inputs.len() as u64 + INPUT_BIT_FUEL * bits, key.len() + proof.len());
+    admit(
+        inputs,
+        PROOF_FUEL + INPUT_FUEL * inputs.len() as u64 + INPUT_BIT_FUEL * bits,
+        key.len() + proof.len(),
+    );
     arithmetic::verify(key, proof, inputs).unwrap_or_else(|text| fail("bad_verifying_key", &text))
 }
 
@@ -46,7 +57,11 @@ mod arithmetic {
     use crate::zk::groth16::Key;
 
     pub(super) fn poseidon(inputs: &[Element]) -> Element {
-        permutation::hash(&scalars(inputs)).into_bigint().to_bytes_be().try_into().expect("an element has 32 bytes")
+        permutation::hash(&scalars(inputs))
+            .into_bigint()
+            .to_bytes_be()
+            .try_into()
+            .expect("an element has 32 bytes")
     }
 
     pub(super) fn verify(key: &[u8], proof: &[u8], inputs: &[Element]) -> Result<bool, String> {
@@ -60,7 +75,8 @@ mod arithmetic {
 
 #[cfg(not(feature = "zk"))]
 mod arithmetic {
-    const ADVICE: &str = r#"to hash and verify in tests, add `features = ["zk"]` to smt-object in Cargo.toml"#;
+    const ADVICE: &str =
+        r#"to hash and verify in tests, add `features = ["zk"]` to smt-object in Cargo.toml"#;
 
     pub(super) fn poseidon(_: &[[u8; 32]]) -> [u8; 32] {
         panic!("{ADVICE}")

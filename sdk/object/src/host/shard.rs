@@ -27,7 +27,11 @@ pub(crate) struct Program {
 impl Program {
     /// Whether operations and other objects may call this method.
     pub(crate) fn offers(&self, id: u32) -> bool {
-        id != 0 && self.methods.iter().any(|method| method.id == id && matches!(method.kind, "getter" | "mutator"))
+        id != 0
+            && self
+                .methods
+                .iter()
+                .any(|method| method.id == id && matches!(method.kind, "getter" | "mutator"))
     }
 
     pub(crate) fn method(&self, id: u32) -> Option<&Method> {
@@ -60,7 +64,18 @@ pub(crate) struct Instance {
 impl Instance {
     pub(crate) fn new(program: Program, owner: Address) -> Instance {
         let (state, scheduled, counters, events, paid, pending, members) = Default::default();
-        Instance { program, owner, state, scheduled, counters, events, paid, pending, members, gas: 0 }
+        Instance {
+            program,
+            owner,
+            state,
+            scheduled,
+            counters,
+            events,
+            paid,
+            pending,
+            members,
+            gas: 0,
+        }
     }
 }
 
@@ -94,7 +109,8 @@ pub(crate) struct Message {
     pub(crate) then: Option<(u32, Vec<u8>)>,
     /// The outcome, once it is known.
     pub(crate) reply: Option<Result<Vec<u8>>>,
-    /// The ordinal at which it or its reply was sent. `None` if the method for its reply has failed.
+    /// The ordinal at which it or its reply was sent. `None` if the method for its reply has
+    /// failed.
     pub(crate) turn: Option<u64>,
 }
 

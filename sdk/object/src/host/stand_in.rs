@@ -28,7 +28,11 @@ fn storing<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T) -> 
 /// Who calls. Ends a query without a login.
 pub fn caller() -> [u8; 32] {
     let caller = paying(HOST_FUEL, 32, |machine| machine.frame().caller);
-    caller.unwrap_or_else(|| end("login_required", "this getter asks who calls it: use `Local::get_as`")).0
+    caller
+        .unwrap_or_else(|| {
+            end("login_required", "this getter asks who calls it: use `Local::get_as`")
+        })
+        .0
 }
 
 /// Who owns the object.
@@ -74,16 +78,23 @@ pub fn ordinal() -> u64 {
 /// The value under this key.
 pub fn read(key: &[u8]) -> Option<Vec<u8>> {
     paying(READ_FUEL + KEY_FUEL, key.len(), |machine| {
-        machine.object().state.get(key).cloned().inspect(|value| machine.pay(decoding(value), 2 * value.len()))
+        machine
+            .object()
+            .state
+            .get(key)
+            .cloned()
+            .inspect(|value| machine.pay(decoding(value), 2 * value.len()))
     })
 }
 
-/// The first entry whose key is greater than `after` and begins with `prefix`. `after` begins with `prefix` too.
+/// The first entry whose key is greater than `after` and begins with `prefix`. `after` begins with
+/// `prefix` too.
 pub fn next(prefix: &[u8], after: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
     step(prefix, (Excluded(after), Unbounded), |mut entries| entries.next())
 }
 
-/// The last entry whose key is less than `before` and begins with `prefix`. `before` begins with `prefix` too.
+/// The last entry whose key is less than `before` and begins with `prefix`. `before` begins with
+/// `prefix` too.
 pub fn previous(prefix: &[u8], before: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
     step(prefix, (Unbounded, Excluded(before)), |mut entries| entries.next_back())
 }
@@ -94,7 +105,8 @@ fn step(
     pick: impl FnOnce(Range<'_, Vec<u8>, Vec<u8>>) -> Option<(&Vec<u8>, &Vec<u8>)>,
 ) -> Option<(Vec<u8>, Vec<u8>)> {
     paying(READ_FUEL + KEY_FUEL, 0, |machine| {
-        let found = pick(machine.object().state.range::<[u8], _>(bounds)).filter(|(key, _)| key.starts_with(prefix));
+        let found = pick(machine.object().state.range::<[u8], _>(bounds))
+            .filter(|(key, _)| key.starts_with(prefix));
         let found = found.map(|(key, value)| (key.clone(), value.clone()));
         found.inspect(|(key, value)| machine.pay(decoding(value), 2 * (key.len() + value.len())))
     })
@@ -172,22 +184,32 @@ pub fn amount() -> u64 {
 pub fn pay(payee: &Address, amount: u64, memo: &[u8]) {
     storing(SEND_FUEL, memo.len(), |machine| {
         let (balance, fee) = (machine.counters().balance, machine.shard.fee);
-        let (content, max) = match memo.strip_prefix(&[CALL_MARK]).and_then(<[u8]>::split_first_chunk) {
-            Some((method, bytes)) => (Content::Call(u32::from_le_bytes(*method), bytes.to_vec()), SENT_BYTES_MAX + 5),
-            None => (Content::Memo(String::from_utf8_lossy(memo).into_owned()), 64),
-        };
+        let (content, max) =
+            match memo.strip_prefix(&[CALL_MARK]).and_then(<[u8]>::split_first_chunk) {
+                Some((method, bytes)) => {
+                    (Content::Call(u32::from_le_bytes(*method), bytes.to_vec()), SENT_BYTES_MAX + 5)
+                }
+                None => (Content::Memo(String::from_utf8_lossy(memo).into_owned()), 64),
+            };
         if amount == 0 {
             return post(machine, *payee, 0, content, false);
         }
         if memo.len() > max || *payee == machine.frame().object {
-            end("bad_payment", "a memo has at most 64 bytes and a call 1 KiB, and an object cannot pay itself");
+            end(
+                "bad_payment",
+                "a memo has at most 64 bytes and a call 1 KiB, and an object cannot pay itself",
+            );
         }
         let Some(rest) = amount.checked_add(fee).and_then(|cost| balance.checked_sub(cost)) else {
-            end("insufficient_funds", format!("the object has {balance} and cannot pay {amount} and the fee of {fee}"));
+            end(
+                "insufficient_funds",
+                format!("the object has {balance} and cannot pay {amount} and the fee of {fee}"),
+            );
         };
         machine.counters().balance = rest;
         machine.push(|object| &mut object.paid, (*payee, amount));
-        let is_object = *payee == Address::of_object(payee.0) || machine.shard.objects.contains_key(payee);
+        let is_object =
+            *payee == Address::of_object(payee.0) || machine.shard.objects.contains_key(payee);
         let is_object = is_object || *payee == REGISTRY;
         post(machine, *payee, amount, content, is_object);
     });
@@ -201,7 +223,8 @@ pub fn send(object: &Address, method: u32, bytes: &[u8]) {
     });
 }
 
-/// Notes the call's latest payment or message. One that calls no program has its reply at once, and is pending only after `then`.
+/// Notes the call's latest payment or message. One that calls no program has its reply at once, and
+/// is pending only after `then`.
 fn post(machine: &mut Machine, to: Address, amount: u64, content: Content, calls_program: bool) {
     let (reply, turn) = ((!calls_program).then(|| Ok(().to_bytes())), Some(machine.shard.ordinal));
     let message = Message { to, amount, content, gas: None, then: None, reply, turn };
@@ -223,9 +246,13 @@ fn keep(machine: &mut Machine, number: Option<u64>, message: Message) -> u64 {
 pub fn declare_gas(gas: u64) {
     paying(READ_FUEL, 0, |machine| {
         if !DECLARED_GAS.contains(&gas) {
-            end("bad_gas", format!("a message has {} to {} gas", DECLARED_GAS.start(), DECLARED_GAS.end()));
+            end(
+                "bad_gas",
+                format!("a message has {} to {} gas", DECLARED_GAS.start(), DECLARED_GAS.end()),
+            );
         }
-        let Some((number @ Some(_), message @ Message { amount: 0, gas: None, .. })) = &mut machine.frame().latest
+        let Some((number @ Some(_), message @ Message { amount: 0, gas: None, .. })) =
+            &mut machine.frame().latest
         else {
             end("bad_gas", "gas can be declared once, right after a message without money");
         };
@@ -241,10 +268,16 @@ pub fn then(method: u32, bytes: &[u8]) {
         if bytes.len() > SENT_BYTES_MAX
             || machine.object().program.method(method).is_none_or(|found| found.kind != "reply")
         {
-            end("bad_then", format!("`then` needs a method `#[reply({method})]`, and takes at most 1 KiB"));
+            end(
+                "bad_then",
+                format!("`then` needs a method `#[reply({method})]`, and takes at most 1 KiB"),
+            );
         }
-        let (number, message) =
-            machine.frame().latest.take().unwrap_or_else(|| end("bad_then", "`then` must follow a payment or message"));
+        let (number, message) = machine
+            .frame()
+            .latest
+            .take()
+            .unwrap_or_else(|| end("bad_then", "`then` must follow a payment or message"));
         keep(machine, number, Message { then: Some((method, bytes.to_vec())), ..message });
     });
 }
@@ -252,7 +285,12 @@ pub fn then(method: u32, bytes: &[u8]) {
 /// Calls another object. Returns a byte 0 and the answer, or a byte 1 and the refusal.
 pub fn invoke(object: &Address, method: u32, bytes: &[u8]) -> Vec<u8> {
     bound("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
-    with(|machine| machine.pay(READ_FUEL + CHANGE_FUEL * machine.changed.len() as u64 + encoding(bytes), bytes.len()));
+    with(|machine| {
+        machine.pay(
+            READ_FUEL + CHANGE_FUEL * machine.changed.len() as u64 + encoding(bytes),
+            bytes.len(),
+        )
+    });
     let result = match call(*object, method, bytes) {
         Ok(answer) => [vec![0], answer].concat(),
         Err(Refusal { kind, text }) => [vec![1], (kind, text).to_bytes()].concat(),
@@ -267,8 +305,13 @@ fn call(object: Address, method: u32, bytes: &[u8]) -> Result<Vec<u8>> {
         if machine.frames.len() >= CHAIN_MAX {
             end("too_deep", format!("a chain of calls has at most {CHAIN_MAX} objects"));
         }
-        let is_offered = machine.shard.objects.get(&object).is_none_or(|found| found.program.offers(method));
-        ensure!(is_offered, "call_failed", "in the other object: the program has no method {method}");
+        let is_offered =
+            machine.shard.objects.get(&object).is_none_or(|found| found.program.offers(method));
+        ensure!(
+            is_offered,
+            "call_failed",
+            "in the other object: the program has no method {method}"
+        );
         Ok(machine.frame().object)
     })?;
     if object == REGISTRY {
@@ -276,7 +319,11 @@ fn call(object: Address, method: u32, bytes: &[u8]) -> Result<Vec<u8>> {
             // A unit test has no quotas, so `storage` answers as on a network without prices.
             return Ok((256u64 << 20, 0u64).to_bytes());
         }
-        ensure!(method == 3, "not_allowed", "a program can call only `create` and `storage` of the registry");
+        ensure!(
+            method == 3,
+            "not_allowed",
+            "a program can call only `create` and `storage` of the registry"
+        );
         return create(caller, bytes);
     }
     machine::enter(object, Some(caller), || machine::handle(method, bytes)).map_err(seen_by_caller)
@@ -285,13 +332,20 @@ fn call(object: Address, method: u32, bytes: &[u8]) -> Result<Vec<u8>> {
 fn create(caller: Address, bytes: &[u8]) -> Result<Vec<u8>> {
     let (hash, arguments): ([u8; 32], Vec<u8>) = Data::from_bytes(bytes)?;
     let (address, new) = paying(CREATE_FUEL, 0, |machine| {
-        ensure!(machine.frames.iter().all(|frame| !frame.is_init), "not_allowed", "`init` cannot create objects");
+        ensure!(
+            machine.frames.iter().all(|frame| !frame.is_init),
+            "not_allowed",
+            "`init` cannot create objects"
+        );
         let program = machine.shard.programs.iter().find(|program| program.hash == hash).copied();
-        let program = program.ok_or_else(|| Refusal::new("unknown_program", "publish it with `Local::publish`"))?;
+        let program = program
+            .ok_or_else(|| Refusal::new("unknown_program", "publish it with `Local::publish`"))?;
         let address = Address::of_object(digest((caller, machine.shard.ordinal, machine.calls)));
         Ok((address, Instance::new(program, machine.object().owner)))
     })?;
-    machine::create(address, new, caller, &arguments).map(|()| address.to_bytes()).map_err(seen_by_caller)
+    machine::create(address, new, caller, &arguments)
+        .map(|()| address.to_bytes())
+        .map_err(seen_by_caller)
 }
 
 /// What becomes of another object's failure.
@@ -315,7 +369,10 @@ pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
             end("bad_schedule", format!("the program has no mutator {method} to schedule"));
         }
         if machine.object().scheduled.len() >= SCHEDULED_MAX {
-            end("too_many_calls", format!("at most {SCHEDULED_MAX} scheduled calls wait at an object"));
+            end(
+                "too_many_calls",
+                format!("at most {SCHEDULED_MAX} scheduled calls wait at an object"),
+            );
         }
         let (number, time) = (machine.object().counters.calls, time.max(machine.shard.time));
         let call = Scheduled { time, every, method, arguments: bytes.to_vec(), failures: 0 };

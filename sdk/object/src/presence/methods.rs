@@ -18,18 +18,25 @@ const FAREWELL: u32 = INIT + 4;
 
 const VALUE_BYTES_MAX: usize = 1024;
 
-/// Most users that one sweep visits. Its fuel suffices even if each has all sessions with the longest values.
+/// Most users that one sweep visits. Its fuel suffices even if each has all sessions with the
+/// longest values.
 const BATCH: usize = 32;
 
 /// The sweep is a repeated call with this period, so that it survives a failure.
 const REPEAT_MS: u64 = 1_000;
 
-/// The key of the sweep's number. It lies outside the field, so that the sweep can still be cancelled after an upgrade has renamed that.
+/// The key of the sweep's number. It lies outside the field, so that the sweep can still be
+/// cancelled after an upgrade has renamed that.
 const TIMER: &[u8] = b"#presence\0";
 
 pub(super) const fn all<O: Object, T: Data>() -> [Entry; 4] {
     const SESSION: Named = Named { name: "session", of: <u64 as Data>::TYPE };
-    const fn entry(id: u32, name: &'static str, arguments: &'static [Named], handler: Handler) -> Entry {
+    const fn entry(
+        id: u32,
+        name: &'static str,
+        arguments: &'static [Named],
+        handler: Handler,
+    ) -> Entry {
         Entry {
             method: Method {
                 id,
@@ -44,15 +51,30 @@ pub(super) const fn all<O: Object, T: Data>() -> [Entry; 4] {
         }
     }
     [
-        entry(JOIN, "presence_join", const { &[SESSION, Named { name: "value", of: <T as Data>::TYPE }] }, |from| {
-            let (session, value): (u64, T) = arguments(from)?;
-            join::<O>(session, value.to_bytes()).into_bytes()
+        entry(
+            JOIN,
+            "presence_join",
+            const { &[SESSION, Named { name: "value", of: <T as Data>::TYPE }] },
+            |from| {
+                let (session, value): (u64, T) = arguments(from)?;
+                join::<O>(session, value.to_bytes()).into_bytes()
+            },
+        ),
+        entry(LEAVE, "presence_leave", &[SESSION], |from| {
+            arguments(from).map(|(id,)| leave::<O>(id)).into_bytes()
         }),
-        entry(LEAVE, "presence_leave", &[SESSION], |from| arguments(from).map(|(id,)| leave::<O>(id)).into_bytes()),
         entry(SWEEP, "presence_sweep", &[], |_| scheduled().map(|()| sweep::<O>()).into_bytes()),
-        entry(FAREWELL, "presence_left", &[Named { name: "user", of: <Address as Data>::TYPE }], |from| {
-            scheduled().and(arguments(from)).and_then(|(user,)| farewell::<O>(user)).into_bytes()
-        }),
+        entry(
+            FAREWELL,
+            "presence_left",
+            &[Named { name: "user", of: <Address as Data>::TYPE }],
+            |from| {
+                scheduled()
+                    .and(arguments(from))
+                    .and_then(|(user,)| farewell::<O>(user))
+                    .into_bytes()
+            },
+        ),
     ]
 }
 
@@ -71,9 +93,17 @@ fn roster<O: Object>() -> Roster {
 
 fn join<O: Object>(session: u64, value: Vec<u8>) -> Result<()> {
     let (user, now, len) = (caller(), now(), value.len());
-    ensure!(len <= VALUE_BYTES_MAX, "too_long", "a presence value has at most {VALUE_BYTES_MAX} bytes, not {len}");
+    ensure!(
+        len <= VALUE_BYTES_MAX,
+        "too_long",
+        "a presence value has at most {VALUE_BYTES_MAX} bytes, not {len}"
+    );
     let mut sessions = roster::<O>().sessions(&user);
-    ensure!(!sessions.has_ended(session), "session_ended", "this session has left: join with a new one");
+    ensure!(
+        !sessions.has_ended(session),
+        "session_ended",
+        "this session has left: join with a new one"
+    );
     if sessions.due.is_none() && roster::<O>().first_due().is_none() {
         set_timer(Some(now + LEASE_MS));
     }
@@ -98,7 +128,8 @@ fn leave<O: Object>(session: u64) {
     }
 }
 
-/// Closes some of a user's sessions. `#[left]` gets a call of its own, so that it can neither keep this user nor hold up others.
+/// Closes some of a user's sessions. `#[left]` gets a call of its own, so that it can neither keep
+/// this user nor hold up others.
 fn close<O: Object>(user: Address, mut sessions: Sessions, close: impl FnOnce(&mut Sessions)) {
     let (was_present, now) = (sessions.is_present(), now());
     close(&mut sessions);
@@ -127,11 +158,14 @@ fn sweep<O: Object>() {
             Some((due, user)) if due <= now => (due, user),
             // No lease that begins later ends sooner than this.
             Some((due, _)) if visited == 0 => return set_timer(Some(due.min(now + LEASE_MS))),
-            // Scheduling needs storage, and its failure would undo this work. The next repetition does it.
+            // Scheduling needs storage, and its failure would undo this work. The next repetition
+            // does it.
             Some(_) => return,
         };
         match roster.sessions(&user) {
-            sessions if sessions.is_present() => close::<O>(user, sessions, |sessions| sessions.expire(now)),
+            sessions if sessions.is_present() => {
+                close::<O>(user, sessions, |sessions| sessions.expire(now))
+            }
             _ => roster.forget(&user, due),
         }
     }

@@ -7,14 +7,16 @@ use crate::state::{key, read, write};
 /// How long a session lasts without a renewal.
 pub(super) const LEASE_MS: u64 = 60_000;
 
-/// How long a user is remembered after leaving. By then, the renewals that a client has signed have expired.
+/// How long a user is remembered after leaving. By then, the renewals that a client has signed have
+/// expired.
 const MEMORY_MS: u64 = 120_000;
 
 /// Most open sessions of a user, and most ended ones that are remembered.
 const OPEN_MAX: usize = 8;
 const ENDED_MAX: usize = 16;
 
-/// Storage that a present user holds for the scheduled call of `#[left]`. Otherwise nobody could leave an object whose quota is used up.
+/// Storage that a present user holds for the scheduled call of `#[left]`. Otherwise nobody could
+/// leave an object whose quota is used up.
 const RESERVE_BYTES: usize = 200;
 
 /// The first bytes of keys.
@@ -36,7 +38,8 @@ pub(super) struct Sessions {
     open: Vec<Session>,
     /// Those that have left, so that a late renewal does not bring them back.
     ended: Vec<u64>,
-    /// When the first lease ends, or else when the user is forgotten. `None` if the user is unknown.
+    /// When the first lease ends, or else when the user is forgotten. `None` if the user is
+    /// unknown.
     pub(super) due: Option<u64>,
     /// The scheduled call of `#[left]`, until it has succeeded.
     pub(super) farewell: Option<u64>,
@@ -51,7 +54,8 @@ impl Sessions {
         self.ended.contains(&id)
     }
 
-    /// Opens or renews a session. One too many replaces the stalest, so that dead sessions cannot lock their user out.
+    /// Opens or renews a session. One too many replaces the stalest, so that dead sessions cannot
+    /// lock their user out.
     pub(super) fn renew(&mut self, id: u64, value: Vec<u8>, now: u64) {
         let until = now + LEASE_MS;
         if let Some(same) = self.open.iter_mut().find(|open| open.id == id && open.value == value) {
@@ -60,7 +64,8 @@ impl Sessions {
         }
         self.open.retain(|open| open.id != id);
         if self.open.len() == OPEN_MAX {
-            self.open.remove((0..OPEN_MAX).min_by_key(|place| self.open[*place].until).unwrap_or(0));
+            self.open
+                .remove((0..OPEN_MAX).min_by_key(|place| self.open[*place].until).unwrap_or(0));
         }
         self.open.push(Session { id, until, value });
     }
@@ -73,7 +78,8 @@ impl Sessions {
         self.ended.push(id);
     }
 
-    /// Closes the sessions whose leases have run out. They may join again, as after a computer's sleep.
+    /// Closes the sessions whose leases have run out. They may join again, as after a computer's
+    /// sleep.
     pub(super) fn expire(&mut self, now: u64) {
         self.open.retain(|open| open.until > now);
     }
@@ -124,7 +130,10 @@ impl Roster {
     pub(super) fn first_due(self) -> Option<(u64, Address)> {
         let prefix = key(self.0, &[DUE]);
         let (found, _) = host::next(&prefix, &prefix)?;
-        Some((u64::from_be_bytes(*found[prefix.len()..].first_chunk()?), Address(*found.last_chunk()?)))
+        Some((
+            u64::from_be_bytes(*found[prefix.len()..].first_chunk()?),
+            Address(*found.last_chunk()?),
+        ))
     }
 
     pub(super) fn key(self, kind: u8, user: &Address) -> Vec<u8> {

@@ -1,15 +1,19 @@
-//! What methods accept in place of a key: references, `&str`, the leading parts of a tuple, and ranges of these.
+//! What methods accept in place of a key: references, `&str`, the leading parts of a tuple, and
+//! ranges of these.
 //!
 //! The parameter `How` only keeps the implementations apart. The compiler infers it.
 
-use core::ops::{Bound, Range, RangeBounds, RangeFrom, RangeFull, RangeInclusive, RangeTo, RangeToInclusive};
+use core::ops::{
+    Bound, Range, RangeBounds, RangeFrom, RangeFull, RangeInclusive, RangeTo, RangeToInclusive,
+};
 
 use super::order::{self, SEQUENCE};
 use crate::cbor::{self, Writer};
 use crate::data::Data;
 use crate::description::Type;
 
-/// A key of the type `K`: by value, by reference, as a `&str` or slice, or as a tuple of up to four of these.
+/// A key of the type `K`: by value, by reference, as a `&str` or slice, or as a tuple of up to four
+/// of these.
 #[diagnostic::on_unimplemented(message = "`{Self}` is not a key of the type `{K}`")]
 pub trait AsKey<K, How> {
     /// Appends the key's CBOR.
@@ -19,7 +23,8 @@ pub trait AsKey<K, How> {
 /// A whole key of the type `K`, its first part, or a tuple of its first parts.
 #[diagnostic::on_unimplemented(
     message = "a key of the type `{K}` does not begin with a `{Self}`",
-    note = "each condition starts at the key's first part: write `starts_with((a, text))`, not `prefix(a).starts_with(text)`"
+    note = "each condition starts at the key's first part: write `starts_with((a, text))`, not \
+            `prefix(a).starts_with(text)`"
 )]
 pub trait KeyPrefix<K, How> {
     /// The type of these parts.
@@ -31,7 +36,8 @@ pub trait KeyPrefix<K, How> {
 /// A range whose ends are keys of the type `K`, or their leading parts.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a range of keys of the type `{K}`, or of their leading parts",
-    note = "each condition starts at the key's first part: write `range((a, 1)..(a, 5))`, not `prefix(a).range(1..5)`"
+    note = "each condition starts at the key's first part: write `range((a, 1)..(a, 5))`, not \
+            `prefix(a).range(1..5)`"
 )]
 pub trait KeyRange<K, How> {
     /// The bytes of both ends.
@@ -164,7 +170,14 @@ macro_rules! ranges {
     )+ };
 }
 
-ranges!(Range<Q>, RangeInclusive<Q>, RangeFrom<Q>, RangeTo<Q>, RangeToInclusive<Q>, (Bound<Q>, Bound<Q>));
+ranges!(
+    Range<Q>,
+    RangeInclusive<Q>,
+    RangeFrom<Q>,
+    RangeTo<Q>,
+    RangeToInclusive<Q>,
+    (Bound<Q>, Bound<Q>)
+);
 
 impl<K> KeyRange<K, Owned> for RangeFull {
     fn ends(&self) -> [Bound<Vec<u8>>; 2] {

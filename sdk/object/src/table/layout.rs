@@ -6,8 +6,8 @@
 //! | the row's key, `00` | the row, in CBOR |
 //! | `ff`, the index's name, `00`, the indexed fields, the row's key unless these identify the row, `00` | the row's key |
 //!
-//! Because of the last `00`, there is a place just before each entry (without that byte) and one just behind it (with `ff` instead).
-//! So the ends of ranges never hit an entry.
+//! Because of the last `00`, there is a place just before each entry (without that byte) and one
+//! just behind it (with `ff` instead). So the ends of ranges never hit an entry.
 //!
 //! Nothing here is generic over rows, so a module has this code once.
 
@@ -73,22 +73,36 @@ impl Layout {
     }
 
     pub(super) fn check_length(self, entry: &[u8]) -> Result<()> {
-        if entry.len() <= KEY_BYTES_MAX { Ok(()) } else { Err(self.too_long("a key in", entry, KEY_BYTES_MAX)) }
+        if entry.len() <= KEY_BYTES_MAX {
+            Ok(())
+        } else {
+            Err(self.too_long("a key in", entry, KEY_BYTES_MAX))
+        }
     }
 
     pub(super) fn check_row(self, row: &[u8]) -> Result<()> {
-        if row.len() <= VALUE_BYTES_MAX { Ok(()) } else { Err(self.too_long("a row of", row, VALUE_BYTES_MAX)) }
+        if row.len() <= VALUE_BYTES_MAX {
+            Ok(())
+        } else {
+            Err(self.too_long("a row of", row, VALUE_BYTES_MAX))
+        }
     }
 
     #[inline(never)]
     fn too_long(self, what: &str, bytes: &[u8], max: usize) -> Refusal {
-        Refusal::new("too_long", format!("{what} `{}` has {} bytes; {max} are allowed", self.0, bytes.len()))
+        Refusal::new(
+            "too_long",
+            format!("{what} `{}` has {} bytes; {max} are allowed", self.0, bytes.len()),
+        )
     }
 
     #[inline(never)]
     fn duplicate(self, Index { name, fields, .. }: &Index) -> Refusal {
         let (table, fields) = (self.0, fields.join(", "));
-        Refusal::new("duplicate", format!("two rows of `{table}` have the same `{fields}`, but `{name}` is unique"))
+        Refusal::new(
+            "duplicate",
+            format!("two rows of `{table}` have the same `{fields}`, but `{name}` is unique"),
+        )
     }
 }
 
@@ -113,12 +127,21 @@ impl Slot {
         self.table.count(-1);
     }
 
-    /// Moves the row in the indexes whose fields have changed, or changes nothing and fails. `old` and `new` have the CBOR of these fields
-    /// for each index. Where that is empty or missing, the row is not in the index.
-    pub(super) fn reindex(&self, indexes: &[Index], old: &[Vec<u8>], new: &[Vec<u8>]) -> Result<()> {
+    /// Moves the row in the indexes whose fields have changed, or changes nothing and fails. `old`
+    /// and `new` have the CBOR of these fields for each index. Where that is empty or missing, the
+    /// row is not in the index.
+    pub(super) fn reindex(
+        &self,
+        indexes: &[Index],
+        old: &[Vec<u8>],
+        new: &[Vec<u8>],
+    ) -> Result<()> {
         let mut moves = Vec::new();
-        for (place, index) in indexes.iter().enumerate().filter(|(place, _)| old.get(*place) != new.get(*place)) {
-            let (from, to) = (self.entry_in(index, old.get(place)), self.entry_in(index, new.get(place)));
+        for (place, index) in
+            indexes.iter().enumerate().filter(|(place, _)| old.get(*place) != new.get(*place))
+        {
+            let (from, to) =
+                (self.entry_in(index, old.get(place)), self.entry_in(index, new.get(place)));
             if let Some(to) = &to {
                 if to.len() > KEY_BYTES_MAX {
                     return Err(self.table.too_long(

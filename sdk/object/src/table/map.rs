@@ -12,7 +12,8 @@ use crate::data::Data;
 use crate::description::{Keys, Kind};
 use crate::state::{self, Stored};
 
-/// Values in the order of their keys: a [`Table`](super::Table) without indexes, which needs no struct for its rows.
+/// Values in the order of their keys: a [`Table`](super::Table) without indexes, which needs no
+/// struct for its rows.
 #[derive(Debug)]
 pub struct Map<K, V> {
     layout: Layout,
@@ -98,7 +99,8 @@ impl<K: Data, V: Data> Stored for Map<K, V> {
     const KIND: Kind = {
         assert!(
             is_ordered(K::TYPE),
-            "this type cannot be a map's key: round floats to integers, and sort an enum's variants by their discriminants"
+            "this type cannot be a map's key: round floats to integers, and sort an enum's \
+             variants by their discriminants"
         );
         Kind::Table(Keys { key: K::TYPE, fields: &[], is_auto: false, indexes: &[] }, V::TYPE)
     };

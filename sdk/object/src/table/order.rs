@@ -11,8 +11,9 @@
 //! | `64` to `7f` | a negative integer n | it is the form of −1 − n with all bits inverted |
 //! | `63`, `9c` | an integer below or above those of CBOR | 16 bytes, big-endian |
 //!
-//! No key is a prefix of another, a wider integer type has the same bytes, and tools can decode a key without its type. The idea is that
-//! of FoundationDB's tuple layer. Keys are converted from and to CBOR, so every [`Data`](crate::Data) works without code of its own.
+//! No key is a prefix of another, a wider integer type has the same bytes, and tools can decode a
+//! key without its type. The idea is that of FoundationDB's tuple layer. Keys are converted from
+//! and to CBOR, so every [`Data`](crate::Data) works without code of its own.
 //!
 //! The engine charges for the whole body of a function, so each case has its own.
 
@@ -37,8 +38,8 @@ const WIDE_NEGATIVE: u8 = !WIDE;
 
 type Done = Result<(), Malformed>;
 
-/// Whether a type can be a key: it contains no float, and no enum whose discriminants do not ascend. A derived `Ord` compares
-/// discriminants, but a key has only the variant's place.
+/// Whether a type can be a key: it contains no float, and no enum whose discriminants do not
+/// ascend. A derived `Ord` compares discriminants, but a key has only the variant's place.
 pub const fn is_ordered(of: &Type) -> bool {
     macro_rules! all {
         ($items:expr, $item:ident => $holds:expr) => {{
@@ -54,7 +55,9 @@ pub const fn is_ordered(of: &Type) -> bool {
     match *of {
         Type::Plain(name) => !matches!(name.as_bytes(), b"f32" | b"f64"),
         Type::Bytes(_) => true,
-        Type::Option(item) | Type::List(item) | Type::Array(item, _) | Type::Set(item) => is_ordered(item),
+        Type::Option(item) | Type::List(item) | Type::Array(item, _) | Type::Set(item) => {
+            is_ordered(item)
+        }
         Type::Map(key, value) => is_ordered(key) && is_ordered(value),
         Type::Tuple(parts) => all!(parts, part => is_ordered(part)),
         Type::Record { fields, .. } => all!(fields, field => is_ordered(field.of)),
@@ -92,7 +95,9 @@ fn composite(of: &Type, from: &mut Reader, to: &mut Writer) -> Done {
         }
         Type::Map(key, of) => sequence(from, to, |_, from, to| tuple(&[key, of], from, to)),
         Type::Tuple(parts) => tuple(parts, from, to),
-        Type::Record { fields, .. } => sequence(from, to, |place, from, to| value(fields[place].of, from, to)),
+        Type::Record { fields, .. } => {
+            sequence(from, to, |place, from, to| value(fields[place].of, from, to))
+        }
         Type::Choice { cases, .. } => variant(cases, from, to),
     }
 }
@@ -102,7 +107,11 @@ fn tuple(parts: &[&Type], from: &mut Reader, to: &mut Writer) -> Done {
 }
 
 #[inline(never)]
-fn sequence(from: &mut Reader, to: &mut Writer, part: impl Fn(usize, &mut Reader, &mut Writer) -> Done) -> Done {
+fn sequence(
+    from: &mut Reader,
+    to: &mut Writer,
+    part: impl Fn(usize, &mut Reader, &mut Writer) -> Done,
+) -> Done {
     to.put(&[SEQUENCE]);
     (0..from.array()?).try_for_each(|place| part(place, from, to))?;
     to.put(&[END]);
@@ -145,7 +154,8 @@ fn digits(short: u8, mask: u8, from: &mut Reader, to: &mut Writer) -> Done {
     Ok(())
 }
 
-/// What CBOR writes as a string of bytes: `address`, `bytes`, or a wide integer. Comparing whole names would cost more than the rest.
+/// What CBOR writes as a string of bytes: `address`, `bytes`, or a wide integer. Comparing whole
+/// names would cost more than the rest.
 #[inline(never)]
 fn bytes(name: &str, from: &mut Reader, to: &mut Writer) -> Done {
     match name.as_bytes() {
@@ -190,7 +200,9 @@ fn escaped(first: u8, major: u8, from: &mut Reader, to: &mut Writer) -> Done {
 pub(super) fn decode(from: &mut Reader, to: &mut Writer) -> Done {
     match from.chunk::<1>()?[0] {
         first @ (SEQUENCE | VARIANT) => decode_parts(first, from, to),
-        first @ (BYTES | TEXT) => decode_escaped(if first == TEXT { cbor::TEXT } else { cbor::BYTES }, from, to),
+        first @ (BYTES | TEXT) => {
+            decode_escaped(if first == TEXT { cbor::TEXT } else { cbor::BYTES }, from, to)
+        }
         first @ (FIXED | WIDE | WIDE_NEGATIVE) => decode_fixed(first, from, to),
         first => decode_scalar(first, from, to),
     }

@@ -10,12 +10,14 @@ pub const PAGE_ITEMS_MAX: u32 = 1_000;
 /// Most bytes of a page's items, unless it has only one. Two pages fit into an answer.
 pub const PAGE_BYTES_MAX: usize = 120 * 1024;
 
-/// Which page a client wants. Cursors come from [`Page::next`]. No cursor, even a forged one, leads outside the query.
+/// Which page a client wants. Cursors come from [`Page::next`]. No cursor, even a forged one, leads
+/// outside the query.
 #[derive(smt_object_macros::Data, Clone, Debug, PartialEq, Eq)]
 pub struct PageRange {
     /// The page begins after this cursor, or at the start of the query.
     pub after: Option<Vec<u8>>,
-    /// It ends with this cursor at the latest. A watched page sets it, so that new rows do not move its end.
+    /// It ends with this cursor at the latest. A watched page sets it, so that new rows do not move
+    /// its end.
     pub until: Option<Vec<u8>>,
     /// Most items.
     pub limit: u32,
@@ -44,7 +46,8 @@ impl<T> Default for Page<T> {
 }
 
 impl<T> Page<T> {
-    /// Converts the items. If that takes much fuel or makes them larger, map the query instead, so that the page can end in time.
+    /// Converts the items. If that takes much fuel or makes them larger, map the query instead, so
+    /// that the page can end in time.
     pub fn map<U>(self, convert: impl FnMut(T) -> U) -> Page<U> {
         Page { items: self.items.into_iter().map(convert).collect(), next: self.next }
     }

@@ -12,10 +12,11 @@ use crate::data::Data;
 use crate::description::Type;
 use crate::state::KEY_BYTES_MAX;
 
-/// An iterator over items of the type `T`, in the order of keys of the type `K`. Each step reads one row, so `take(10)` is cheap in a
-/// large table.
+/// An iterator over items of the type `T`, in the order of keys of the type `K`. Each step reads
+/// one row, so `take(10)` is cheap in a large table.
 ///
-/// A query does not borrow its table. It sees changes to the rows that are still ahead, and yields no row twice.
+/// A query does not borrow its table. It sees changes to the rows that are still ahead, and yields
+/// no row twice.
 #[derive(Clone)]
 #[must_use = "a query reads nothing until you iterate over it"]
 pub struct Query<K, T, F = fn(&Found) -> Option<T>> {
@@ -29,7 +30,8 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         Query { scan, select, of: PhantomData }
     }
 
-    /// Keeps a range of keys. Its ends may be leading parts: with the key `(due, id)`, `..=now` includes all that is due at `now`.
+    /// Keeps a range of keys. Its ends may be leading parts: with the key `(due, id)`, `..=now`
+    /// includes all that is due at `now`.
     pub fn range<How>(mut self, range: impl KeyRange<K, How>) -> Self {
         let [low, high] = range.ends();
         self.scan.narrow(as_slice(&low), as_slice(&high));
@@ -38,7 +40,8 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
 
     /// Keeps the keys whose leading parts equal these: `prefix(owner)` or `prefix((owner, day))`.
     ///
-    /// If the whole key is one text, say what you mean with [`Query::starts_with`] or [`Query::equal_to`]:
+    /// If the whole key is one text, say what you mean with [`Query::starts_with`] or
+    /// [`Query::equal_to`]:
     ///
     /// ```compile_fail,E0080
     /// smt_object::old::<smt_object::Map<String, u8>>("names").prefix("de").count();
@@ -47,7 +50,12 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
     where
         K: Data,
     {
-        const { assert!(!is_string(K::TYPE), "this key is one string: use `starts_with` or `equal_to` instead of `prefix`") };
+        const {
+            assert!(
+                !is_string(K::TYPE),
+                "this key is one string: use `starts_with` or `equal_to` instead of `prefix`"
+            )
+        };
         self.within(&bytes_of(&parts))
     }
 
@@ -67,11 +75,18 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         self.equal_to(key).next()
     }
 
-    /// Like [`Query::prefix`], but the last part is only the start of a text or of bytes: `starts_with("de")`, `starts_with((team, "de"))`.
+    /// Like [`Query::prefix`], but the last part is only the start of a text or of bytes:
+    /// `starts_with("de")`, `starts_with((team, "de"))`.
     pub fn starts_with<How, Q: KeyPrefix<K, How>>(mut self, start: Q) -> Self {
-        const { assert!(ends_in_string(Q::PARTS), "`starts_with` needs a text or bytes as its last part: use `prefix`") };
+        const {
+            assert!(
+                ends_in_string(Q::PARTS),
+                "`starts_with` needs a text or bytes as its last part: use `prefix`"
+            )
+        };
         let mut low = bytes_of(&start);
-        // Strings have no zero inside, so this removes only their end and those of the tuples around them.
+        // Strings have no zero inside, so this removes only their end and those of the tuples
+        // around them.
         while low.pop_if(|last| *last == END).is_some() {}
         let high = [&low[..], &[BEYOND; KEY_BYTES_MAX]].concat();
         self.scan.narrow(Included(&low), Included(&high));
@@ -84,13 +99,20 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         self
     }
 
-    /// Like [`Iterator::filter`], but the result still has pages. The rows that it drops cost fuel too.
-    pub fn filter(self, mut keep: impl FnMut(&T) -> bool) -> Query<K, T, impl FnMut(&Found) -> Option<T>> {
+    /// Like [`Iterator::filter`], but the result still has pages. The rows that it drops cost fuel
+    /// too.
+    pub fn filter(
+        self,
+        mut keep: impl FnMut(&T) -> bool,
+    ) -> Query<K, T, impl FnMut(&Found) -> Option<T>> {
         self.filter_map(move |item| keep(&item).then_some(item))
     }
 
     /// Like [`Iterator::map`], but the result still has pages.
-    pub fn map<U>(self, mut convert: impl FnMut(T) -> U) -> Query<K, U, impl FnMut(&Found) -> Option<U>> {
+    pub fn map<U>(
+        self,
+        mut convert: impl FnMut(T) -> U,
+    ) -> Query<K, U, impl FnMut(&Found) -> Option<U>> {
         self.filter_map(move |item| Some(convert(item)))
     }
 
@@ -103,7 +125,8 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         Query::new(scan, move |found: &Found| select(found).and_then(&mut convert))
     }
 
-    /// The page that a client has asked for. It ends early at 1,000 items, at 120 KiB, or when it has used half of the fuel that was left.
+    /// The page that a client has asked for. It ends early at 1,000 items, at 120 KiB, or when it
+    /// has used half of the fuel that was left.
     pub fn page(self, range: PageRange) -> Page<T>
     where
         T: Data,
@@ -126,7 +149,8 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
 }
 
 impl<K, R: Row> Query<K, R> {
-    /// The keys of the rows in their table. In an index this reads no row, which saves much fuel if rows are large.
+    /// The keys of the rows in their table. In an index this reads no row, which saves much fuel if
+    /// rows are large.
     pub fn keys(self) -> Query<K, R::Key> {
         Query::new(self.scan, |found| Some(found.key()))
     }

@@ -16,7 +16,8 @@ use crate::description::Keys;
 /// ```
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a row of a table",
-    note = "write `#[derive(Row)]` instead of `#[derive(Data)]`, and mark a field with `#[key]` or `#[key(auto)]`"
+    note = "write `#[derive(Row)]` instead of `#[derive(Data)]`, and mark a field with `#[key]` \
+            or `#[key(auto)]`"
 )]
 pub trait Row: Data {
     /// The type of the field with `#[key]`, or a tuple if there are several.
@@ -27,7 +28,8 @@ pub trait Row: Data {
     /// Appends the CBOR of the key.
     fn write_primary(&self, to: &mut Writer);
 
-    /// Appends the CBOR of the fields of the index at this place, or nothing if one of them is `None`.
+    /// Appends the CBOR of the fields of the index at this place, or nothing if one of them is
+    /// `None`.
     fn write_indexed(&self, place: usize, to: &mut Writer);
 
     /// Sets an automatic key. `None` if its type is too small for the number.

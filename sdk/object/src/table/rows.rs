@@ -13,7 +13,8 @@ use crate::description::{Index, Kind};
 use crate::host;
 use crate::state::{Filled, Stored, known};
 
-/// Rows in the order of their keys, with indexes that are always up to date. A method reads only the rows that it asks for.
+/// Rows in the order of their keys, with indexes that are always up to date. A method reads only
+/// the rows that it asks for.
 ///
 /// ```
 /// # use smt_object::*;
@@ -64,21 +65,25 @@ impl<R: Row> Table<R> {
         self.slot(&cbor_of(&key)).read().is_some()
     }
 
-    /// Adds the row, or replaces the one with its key, and returns the key. An automatic key must be 0, and gets the next number.
+    /// Adds the row, or replaces the one with its key, and returns the key. An automatic key must
+    /// be 0, and gets the next number.
     ///
-    /// Panics if another row has the same fields in a unique index, if the row or a key is too long, or if an automatic key is not 0.
+    /// Panics if another row has the same fields in a unique index, if the row or a key is too
+    /// long, or if an automatic key is not 0.
     #[track_caller]
     pub fn insert(&mut self, row: R) -> R::Key {
         insist(if R::KEYS.is_auto { self.append(row) } else { self.put(&row, true) })
     }
 
-    /// Adds a new row. Refuses with `duplicate` if its key or its fields in a unique index are taken, with `too_long` if the row or a
-    /// key is too long, and with `has_key` if an automatic key is not 0. The table is then unchanged.
+    /// Adds a new row. Refuses with `duplicate` if its key or its fields in a unique index are
+    /// taken, with `too_long` if the row or a key is too long, and with `has_key` if an automatic
+    /// key is not 0. The table is then unchanged.
     pub fn try_insert(&mut self, row: R) -> Result<R::Key> {
         if R::KEYS.is_auto { self.append(row) } else { self.put(&row, false) }
     }
 
-    /// Like [`Table::insert`], but keeps an automatic key as it is, which a migration needs. Later rows get higher numbers.
+    /// Like [`Table::insert`], but keeps an automatic key as it is, which a migration needs. Later
+    /// rows get higher numbers.
     #[track_caller]
     pub fn insert_with_key(&mut self, row: R) -> R::Key {
         let key = insist(self.put(&row, true));
@@ -93,17 +98,23 @@ impl<R: Row> Table<R> {
     ///
     /// Panics like [`Table::insert`], and if the closure changes the key.
     #[track_caller]
-    pub fn update<How, T>(&mut self, key: impl AsKey<R::Key, How>, change: impl FnOnce(&mut R) -> T) -> Option<T> {
+    pub fn update<How, T>(
+        &mut self,
+        key: impl AsKey<R::Key, How>,
+        change: impl FnOnce(&mut R) -> T,
+    ) -> Option<T> {
         insist(self.change(&cbor_of(&key), |row| Ok(change(row))))
     }
 
-    /// Changes a row unless the closure refuses. Also refuses with `not_found`, and like [`Table::try_insert`]. The table is then unchanged.
+    /// Changes a row unless the closure refuses. Also refuses with `not_found`, and like
+    /// [`Table::try_insert`]. The table is then unchanged.
     pub fn try_update<How, T>(
         &mut self,
         key: impl AsKey<R::Key, How>,
         change: impl FnOnce(&mut R) -> Result<T>,
     ) -> Result<T> {
-        self.change(&cbor_of(&key), change)?.ok_or_else(|| refuse("not_found", self.layout, "has no row with this key"))
+        self.change(&cbor_of(&key), change)?
+            .ok_or_else(|| refuse("not_found", self.layout, "has no row with this key"))
     }
 
     /// Removes a row and returns it.
@@ -153,13 +164,15 @@ impl<R: Row> Table<R> {
     fn append(&mut self, mut row: R) -> Result<R::Key> {
         // Whoever reads a row, changes it and inserts it again does not want a copy.
         if !matches!(primary(&row)[..], [0]) {
-            let text = "numbers its rows itself: give a new row the key 0, or use `update` or `insert_with_key`";
+            let text = "numbers its rows itself: give a new row the key 0, or use `update` or \
+                        `insert_with_key`";
             return Err(refuse("has_key", self.layout, text));
         }
         let (len, highest) = self.layout.counters();
         let number = highest.checked_add(1).filter(|number| row.set_number(*number).is_some());
-        let number =
-            number.ok_or_else(|| refuse("table_full", self.layout, "has used all its keys: widen their type"))?;
+        let number = number.ok_or_else(|| {
+            refuse("table_full", self.layout, "has used all its keys: widen their type")
+        })?;
         let key = primary(&row);
         store(&self.slot(&key), &[], &row)?;
         self.layout.set_counters((len + 1, number));
@@ -171,13 +184,19 @@ impl<R: Row> Table<R> {
         let slot = self.slot(&key);
         match slot.get::<R>() {
             Some(old) if may_replace => store(&slot, &all_indexed(&old), row)?,
-            Some(_) => return Err(refuse("duplicate", self.layout, "already has a row with this key")),
+            Some(_) => {
+                return Err(refuse("duplicate", self.layout, "already has a row with this key"));
+            }
             None => store(&slot, &[], row).map(|()| self.layout.count(1))?,
         }
         Ok(known(Data::from_bytes(&key)))
     }
 
-    fn change<T>(&mut self, key: &[u8], change: impl FnOnce(&mut R) -> Result<T>) -> Result<Option<T>> {
+    fn change<T>(
+        &mut self,
+        key: &[u8],
+        change: impl FnOnce(&mut R) -> Result<T>,
+    ) -> Result<Option<T>> {
         let slot = self.slot(key);
         let Some(mut row) = slot.get() else { return Ok(None) };
         let old = all_indexed(&row);
@@ -218,17 +237,25 @@ impl<R: Row> Stored for Table<R> {
     }
 
     fn fill_index(name: &'static str, prefix: &[u8], cursor: &[u8]) -> Option<Filled> {
-        let place = R::KEYS.indexes.iter().position(|index| Layout(name).prefix(Some(index)).0 == prefix)?;
+        let place = R::KEYS
+            .indexes
+            .iter()
+            .position(|index| Layout(name).prefix(Some(index)).0 == prefix)?;
         Some(fill::<R>(Layout(name), place, cursor))
     }
 }
 
-/// Adds the rows after the cursor to an index. It uses only a quarter of its fuel, because large rows would otherwise fill the memory.
+/// Adds the rows after the cursor to an index. It uses only a quarter of its fuel, because large
+/// rows would otherwise fill the memory.
 fn fill<R: Row>(table: Layout, place: usize, cursor: &[u8]) -> Filled {
     let (mut scan, reserve) = (Scan::new(table, None), host::fuel() / 4 * 3);
     scan.resume(cursor, None);
     while let Some(found) = scan.next() {
-        found.slot.reindex(&R::KEYS.indexes[place..=place], &[], &[indexed(&found.row::<R>(), place)])?;
+        found.slot.reindex(
+            &R::KEYS.indexes[place..=place],
+            &[],
+            &[indexed(&found.row::<R>(), place)],
+        )?;
         if host::fuel() < reserve {
             return Ok(Some(scan.cursor().to_vec()));
         }

@@ -9,7 +9,8 @@ use crate::description::Index;
 use crate::host;
 use crate::state::{KEY_BYTES_MAX, known};
 
-/// The entries strictly between two places. Each step asks the host anew, so the table may change meanwhile.
+/// The entries strictly between two places. Each step asks the host anew, so the table may change
+/// meanwhile.
 #[derive(Clone)]
 pub(super) struct Scan {
     table: Layout,
@@ -17,7 +18,8 @@ pub(super) struct Scan {
     high: Vec<u8>,
     /// The length of the names that all entries begin with.
     base: usize,
-    /// How many bytes both ends have in common. The host looks no further, so live queries do not wake for other keys.
+    /// How many bytes both ends have in common. The host looks no further, so live queries do not
+    /// wake for other keys.
     shared: usize,
     pub(super) is_reversed: bool,
     /// `None` unless it walks through an index.
@@ -47,17 +49,34 @@ impl Scan {
     pub(super) fn new(table: Layout, index: Option<&Index>) -> Scan {
         let (low, mut high) = (table.prefix(index).0, table.prefix(index));
         high.put(&[BEYOND]);
-        let visited = index.map(|_| Visited { keys: Vec::new(), unsorted: Vec::new(), writes: INDEX_WRITES.get() });
-        Scan { table, base: low.len(), shared: low.len(), low, high: high.0, is_reversed: false, visited }
+        let visited = index.map(|_| Visited {
+            keys: Vec::new(),
+            unsorted: Vec::new(),
+            writes: INDEX_WRITES.get(),
+        });
+        Scan {
+            table,
+            base: low.len(),
+            shared: low.len(),
+            low,
+            high: high.0,
+            is_reversed: false,
+            visited,
+        }
     }
 
-    /// Keeps the entries between two prefixes. The range can only shrink, so the bytes may come from anybody.
+    /// Keeps the entries between two prefixes. The range can only shrink, so the bytes may come
+    /// from anybody.
     pub(super) fn narrow(&mut self, low: Bound<&[u8]>, high: Bound<&[u8]>) {
         if let Bound::Included(prefix) | Bound::Excluded(prefix) = low {
-            self.low = self.place(prefix, matches!(low, Bound::Excluded(_))).max(core::mem::take(&mut self.low));
+            self.low = self
+                .place(prefix, matches!(low, Bound::Excluded(_)))
+                .max(core::mem::take(&mut self.low));
         }
         if let Bound::Included(prefix) | Bound::Excluded(prefix) = high {
-            self.high = self.place(prefix, matches!(high, Bound::Included(_))).min(core::mem::take(&mut self.high));
+            self.high = self
+                .place(prefix, matches!(high, Bound::Included(_)))
+                .min(core::mem::take(&mut self.high));
         }
         let rest = self.low[self.base..].iter().zip(&self.high[self.base..]);
         self.shared = self.base + rest.take_while(|(low, high)| low == high).count();
@@ -76,7 +95,8 @@ impl Scan {
         place.0
     }
 
-    /// Keeps the entries after one cursor and up to another, in its direction. The empty cursor is the start.
+    /// Keeps the entries after one cursor and up to another, in its direction. The empty cursor is
+    /// the start.
     pub(super) fn resume(&mut self, after: &[u8], until: Option<&[u8]>) {
         let after = if after.is_empty() { Bound::Unbounded } else { Bound::Excluded(after) };
         let until = until.map_or(Bound::Unbounded, |until| {
@@ -113,20 +133,21 @@ impl Scan {
     fn advance(&mut self, is_down: bool) -> Option<Vec<u8>> {
         let (prefix, low) = self.low.split_at(self.shared);
         if is_down {
-            let (key, value) = host::previous(prefix, &self.high).filter(|(key, _)| key[self.shared..] > *low)?;
+            let (key, value) =
+                host::previous(prefix, &self.high).filter(|(key, _)| key[self.shared..] > *low)?;
             self.high = key;
             Some(value)
         } else {
-            let (key, value) =
-                host::next(prefix, &self.low).filter(|(key, _)| key[self.shared..] < self.high[self.shared..])?;
+            let (key, value) = host::next(prefix, &self.low)
+                .filter(|(key, _)| key[self.shared..] < self.high[self.shared..])?;
             self.low = key;
             Some(value)
         }
     }
 }
 
-/// The rows that a walk through an index has found. An update can move a row ahead of the walk, which would then update it again and
-/// again: the Halloween problem.
+/// The rows that a walk through an index has found. An update can move a row ahead of the walk,
+/// which would then update it again and again: the Halloween problem.
 #[derive(Clone)]
 struct Visited {
     /// Sorted.
@@ -148,7 +169,9 @@ impl Visited {
 
     #[inline(never)]
     fn insert_sorted(&mut self, key: Vec<u8>) -> bool {
-        let mut insert = |key| self.keys.binary_search(&key).map_err(|place| self.keys.insert(place, key)).is_err();
+        let mut insert = |key| {
+            self.keys.binary_search(&key).map_err(|place| self.keys.insert(place, key)).is_err()
+        };
         for earlier in self.unsorted.drain(..) {
             insert(earlier);
         }

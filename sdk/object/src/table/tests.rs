@@ -39,9 +39,11 @@ impl Random {
         choices[self.below(choices.len() as u32) as usize].clone()
     }
 
-    /// Integers lie around powers of two, where their length changes. Cast them to the type that you need.
+    /// Integers lie around powers of two, where their length changes. Cast them to the type that
+    /// you need.
     fn integer(&mut self, bits: u32) -> i128 {
-        let power = [self.below(bits), self.below(bits) / 8 * 8, bits - 1].map(|shift| 1i128 << shift);
+        let power =
+            [self.below(bits), self.below(bits) / 8 * 8, bits - 1].map(|shift| 1i128 << shift);
         let near = self.pick(&[&power[..], &[0, 24]].concat());
         near.wrapping_mul(self.pick(&[1, -1])).wrapping_add(self.pick(&[-2, -1, 0, 1]))
     }
@@ -80,7 +82,8 @@ fn check<K: Clone, T: Data + Clone + PartialEq + core::fmt::Debug>(
         let mut after = None;
         for items in expected.chunks(limit as usize) {
             let page = query.clone().page(PageRange { after: after.clone(), until: None, limit });
-            let fixed = query.clone().page(PageRange { after, until: page.next.clone(), limit: 99 });
+            let fixed =
+                query.clone().page(PageRange { after, until: page.next.clone(), limit: 99 });
             assert_eq!((&page.items[..], &fixed.items[..], fixed.next), (items, items, None));
             after = page.next;
         }

@@ -1,4 +1,5 @@
-//! One call of the real module, on the state of a unit test. `objects/dry_run.rs` of the ledger documents the bytes.
+//! One call of the real module, on the state of a unit test. `objects/dry_run.rs` of the ledger
+//! documents the bytes.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -10,16 +11,26 @@ use crate::dispatch::Object;
 use crate::reach::Arguments;
 
 impl<T: Object> Local<T> {
-    /// Compiles the package that is being tested, and calls a method of its module in the node's engine, on a copy of this object. Returns the
-    /// answer and the exact fuel, with all instructions. The copy has no other objects beside it, and draws other random numbers.
+    /// Compiles the package that is being tested, and calls a method of its module in the node's
+    /// engine, on a copy of this object. Returns the answer and the exact fuel, with all
+    /// instructions. The copy has no other objects beside it, and draws other random numbers.
     ///
     /// # Panics
-    /// If `smt-node` is not in the `PATH`, the module does not compile, or the answer is not an `A`.
+    /// If `smt-node` is not in the `PATH`, the module does not compile, or the answer is not an
+    /// `A`.
     #[track_caller]
-    pub fn dry_run<A: Data>(&self, caller: Address, method: u32, arguments: impl Arguments) -> (Result<A>, u64) {
+    pub fn dry_run<A: Data>(
+        &self,
+        caller: Address,
+        method: u32,
+        arguments: impl Arguments,
+    ) -> (Result<A>, u64) {
         // Cargo runs a test in the folder of its package.
-        let node =
-            Command::new("smt-node").args(["object", "dry-run"]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let node = Command::new("smt-node")
+            .args(["object", "dry-run"])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn();
         let mut node = node.expect("a dry run needs `smt-node` in the PATH");
         let request = self.dry_run_request(caller, method, &arguments.array());
         let sent = node.stdin.take().expect("it is a pipe").write_all(&request);
@@ -32,7 +43,10 @@ impl<T: Object> Local<T> {
             Data::from_bytes(&reply).expect("`smt-node` has another version than this SDK");
         match failure {
             Some((kind, text)) => (Err(Refusal { kind, text }), fuel),
-            None => (Ok(A::from_bytes(&answer).expect("the method has answered with another type")), fuel),
+            None => (
+                Ok(A::from_bytes(&answer).expect("the method has answered with another type")),
+                fuel,
+            ),
         }
     }
 

@@ -31,10 +31,15 @@ impl<T: Object> Local<T> {
 
     /// An object that `owner` has just created with these arguments for `init`.
     pub fn create(owner: Address, arguments: impl Arguments) -> Result<Self> {
-        let (address, program, arguments) = (Address::of_object([0xff; 32]), program::<T>(), arguments.array());
-        let mut local =
-            Self::within(address, Shard { time: 1_767_225_600_000, programs: vec![program], ..Shard::default() });
-        local.operate(|| machine::create(address, Instance::new(program, owner), owner, &arguments))?;
+        let (address, program, arguments) =
+            (Address::of_object([0xff; 32]), program::<T>(), arguments.array());
+        let mut local = Self::within(
+            address,
+            Shard { time: 1_767_225_600_000, programs: vec![program], ..Shard::default() },
+        );
+        local.operate(|| {
+            machine::create(address, Instance::new(program, owner), owner, &arguments)
+        })?;
         Ok(local)
     }
 
@@ -45,7 +50,8 @@ impl<T: Object> Local<T> {
         self
     }
 
-    /// The same object with so much gas, which is what [`gas()`](crate::gas) returns from now on. In a test, calls cost none.
+    /// The same object with so much gas, which is what [`gas()`](crate::gas) returns from now on.
+    /// In a test, calls cost none.
     #[must_use]
     pub fn with_gas(mut self, gas: u64) -> Self {
         let address = self.address;
@@ -53,14 +59,16 @@ impl<T: Object> Local<T> {
         self
     }
 
-    /// The same object with other random numbers from now on. The same seed and calls always give the same numbers.
+    /// The same object with other random numbers from now on. The same seed and calls always give
+    /// the same numbers.
     #[must_use]
     pub fn with_seed(mut self, seed: u64) -> Self {
         self.shard().seed = seed;
         self
     }
 
-    /// Runs a mutator. The whole closure is one call, with the fuel of one. Nothing that it changed is kept if it returns an error or panics.
+    /// Runs a mutator. The whole closure is one call, with the fuel of one. Nothing that it changed
+    /// is kept if it returns an error or panics.
     ///
     /// # Panics
     /// If the mutator does, or if the network would end the call, as with `out_of_fuel`.
@@ -70,22 +78,38 @@ impl<T: Object> Local<T> {
     }
 
     /// Like [`Local::by`], but returns an error where that panics.
-    pub fn try_by<A: Outcome>(&mut self, caller: Address, mutator: impl FnOnce(&mut T) -> A) -> Result<A> {
+    pub fn try_by<A: Outcome>(
+        &mut self,
+        caller: Address,
+        mutator: impl FnOnce(&mut T) -> A,
+    ) -> Result<A> {
         self.change(caller, 0, mutator)
     }
 
-    /// Like [`Local::by`], for a payable mutator whose call carries money, and so has the fuel of a payment. After an error the caller
-    /// has the money back.
+    /// Like [`Local::by`], for a payable mutator whose call carries money, and so has the fuel of a
+    /// payment. After an error the caller has the money back.
     #[track_caller]
-    pub fn by_paying<A: Outcome>(&mut self, caller: Address, amount: u64, mutator: impl FnOnce(&mut T) -> A) -> A {
+    pub fn by_paying<A: Outcome>(
+        &mut self,
+        caller: Address,
+        amount: u64,
+        mutator: impl FnOnce(&mut T) -> A,
+    ) -> A {
         or_panic(self.change(caller, amount, mutator))
     }
 
-    fn change<A: Outcome>(&mut self, caller: Address, amount: u64, mutator: impl FnOnce(&mut T) -> A) -> Result<A> {
+    fn change<A: Outcome>(
+        &mut self,
+        caller: Address,
+        amount: u64,
+        mutator: impl FnOnce(&mut T) -> A,
+    ) -> Result<A> {
         let (address, mut answer) = (self.address, None);
         let change = || {
             machine::receive(amount);
-            dispatch::change(|object| answer.insert(mutator(object)).refusal().cloned().map_or(Ok(()), Err))
+            dispatch::change(|object| {
+                answer.insert(mutator(object)).refusal().cloned().map_or(Ok(()), Err)
+            })
         };
         let fuel = if amount > 0 { FEE_GAS } else { FUEL_MAX };
         match self.operate_with(fuel, || machine::enter(address, Some(caller), change)) {
@@ -111,26 +135,34 @@ impl<T: Object> Local<T> {
         self.query(None, getter)
     }
 
-    /// Runs a method by its id, from bytes to bytes: an array of the arguments, and the answer. Unlike a client, a test can call the upgrade.
+    /// Runs a method by its id, from bytes to bytes: an array of the arguments, and the answer.
+    /// Unlike a client, a test can call the upgrade.
     pub fn call(&mut self, caller: Address, method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
-        crate::ensure!(method == 0 || program::<T>().offers(method), "unknown_method", "there is no method {method}");
+        crate::ensure!(
+            method == 0 || program::<T>().offers(method),
+            "unknown_method",
+            "there is no method {method}"
+        );
         Ok(self.handle(self.address, caller, method, arguments)?)
     }
 
-    /// A session of the user enters the object's `Presence`, or renews its lease. Nothing else renews it, so it ends after 60 seconds.
+    /// A session of the user enters the object's `Presence`, or renews its lease. Nothing else
+    /// renews it, so it ends after 60 seconds.
     pub fn join(&mut self, user: Address, session: u64, value: impl Data) -> Result<()> {
         self.call(user, JOIN, &(session, value).array()).map(drop)
     }
 
-    /// A session leaves, and the calls that are due run, `#[left]` among them. Returns what [`Local::pass`] does.
+    /// A session leaves, and the calls that are due run, `#[left]` among them. Returns what
+    /// [`Local::pass`] does.
     #[track_caller]
     pub fn leave(&mut self, user: Address, session: u64) -> Vec<Refusal> {
         or_panic(self.call(user, LEAVE, &(session,).array()));
         self.pass(0)
     }
 
-    /// Lets time pass, and runs the scheduled calls whose time comes, also those of the objects beside this one. A repeated call that fails
-    /// backs off. Returns the refusals of those that fail, and panics as [`Local::by`] does.
+    /// Lets time pass, and runs the scheduled calls whose time comes, also those of the objects
+    /// beside this one. A repeated call that fails backs off. Returns the refusals of those that
+    /// fail, and panics as [`Local::by`] does.
     #[track_caller]
     pub fn pass(&mut self, milliseconds: u64) -> Vec<Refusal> {
         let refusals = self.run_scheduled(milliseconds).into_iter().map(|failure| match failure {
@@ -175,7 +207,8 @@ impl<T: Object> Local<T> {
         self.object().counters.balance
     }
 
-    /// Whether the program has made this address a member with [`sponsor`](crate::sponsor), and has not dismissed it.
+    /// Whether the program has made this address a member with [`sponsor`](crate::sponsor), and has
+    /// not dismissed it.
     pub fn is_member(&self, address: Address) -> bool {
         self.object().members.contains_key(&address)
     }
@@ -191,29 +224,48 @@ impl<T: Object> Local<T> {
         events.map(|(_, bytes)| E::from_bytes(bytes).expect("an event of another type")).collect()
     }
 
-    /// Publishes another program, and returns the hash with which this object can create objects of it.
+    /// Publishes another program, and returns the hash with which this object can create objects of
+    /// it.
     pub fn publish<U: Object>(&mut self) -> [u8; 32] {
         self.shard().programs.push(program::<U>());
         program::<U>().hash
     }
 
-    /// Puts another object at an address, where this one can call it and send it messages. The objects beside it come along, and the later clock counts.
+    /// Puts another object at an address, where this one can call it and send it messages. The
+    /// objects beside it come along, and the later clock counts.
     pub fn put<U: Object>(&mut self, address: Address, other: Local<U>) {
         assert!(address != self.address, "this object is at that address");
         let (mut brought, shard) = (Arc::unwrap_or_clone(other.shard), self.shard());
-        shard.objects.extend(brought.objects.remove(&other.address).map(|object| (address, object)));
-        brought.objects.into_iter().for_each(|(address, object)| _ = shard.objects.entry(address).or_insert(object));
-        brought.programs.retain(|program| shard.programs.iter().all(|known| known.hash != program.hash));
+        shard
+            .objects
+            .extend(brought.objects.remove(&other.address).map(|object| (address, object)));
+        brought
+            .objects
+            .into_iter()
+            .for_each(|(address, object)| _ = shard.objects.entry(address).or_insert(object));
+        brought
+            .programs
+            .retain(|program| shard.programs.iter().all(|known| known.hash != program.hash));
         shard.programs.extend(brought.programs);
-        (shard.time, shard.ordinal) = (shard.time.max(brought.time), shard.ordinal.max(brought.ordinal));
+        (shard.time, shard.ordinal) =
+            (shard.time.max(brought.time), shard.ordinal.max(brought.ordinal));
     }
 
     /// Works with an object that was put or created at an address, while it stays beside this one.
     #[track_caller]
-    pub fn at<U: Object, A>(&mut self, address: Address, work: impl FnOnce(&mut Local<U>) -> A) -> A {
+    pub fn at<U: Object, A>(
+        &mut self,
+        address: Address,
+        work: impl FnOnce(&mut Local<U>) -> A,
+    ) -> A {
         let object = self.shard.objects.get(&address).expect("no object was put or created there");
-        assert!(object.program.hash == program::<U>().hash, "the object at this address is no `{}`", U::NAME);
-        let mut other = Local::within(address, Arc::unwrap_or_clone(std::mem::take(&mut self.shard)));
+        assert!(
+            object.program.hash == program::<U>().hash,
+            "the object at this address is no `{}`",
+            U::NAME
+        );
+        let mut other =
+            Local::within(address, Arc::unwrap_or_clone(std::mem::take(&mut self.shard)));
         let answer = work(&mut other);
         self.shard = other.shard;
         answer
@@ -222,8 +274,13 @@ impl<T: Object> Local<T> {
     /// Takes out an object that was put or created at an address, with all that calls have changed.
     #[track_caller]
     pub fn take<U: Object>(&mut self, address: Address) -> Local<U> {
-        let object = self.shard().objects.remove(&address).expect("no object was put or created there");
-        assert!(object.program.hash == program::<U>().hash, "the object at this address is no `{}`", U::NAME);
+        let object =
+            self.shard().objects.remove(&address).expect("no object was put or created there");
+        assert!(
+            object.program.hash == program::<U>().hash,
+            "the object at this address is no `{}`",
+            U::NAME
+        );
         let (objects, programs) = ([(address, object)].into(), self.shard.programs.clone());
         Local::within(address, Shard { objects, programs, ..*self.shard })
     }
@@ -258,13 +315,21 @@ impl<T: Object> Local<T> {
         Ok(answer?)
     }
 
-    fn handle(&mut self, object: Address, caller: Address, method: u32, bytes: &[u8]) -> Result<Vec<u8>, Failure> {
+    fn handle(
+        &mut self,
+        object: Address,
+        caller: Address,
+        method: u32,
+        bytes: &[u8],
+    ) -> Result<Vec<u8>, Failure> {
         self.operate(|| machine::enter(object, Some(caller), || machine::handle(method, bytes)))
     }
 
     fn run_scheduled(&mut self, milliseconds: u64) -> Vec<Failure> {
         let (end, mut failures) = (self.now() + milliseconds, Vec::new());
-        while let Some((time, number, object)) = self.first_scheduled().filter(|(time, ..)| *time <= end) {
+        while let Some((time, number, object)) =
+            self.first_scheduled().filter(|(time, ..)| *time <= end)
+        {
             let now = time.max(self.now());
             self.shard().time = now;
             let waiting = &mut self.shard().object(&object).scheduled;
@@ -275,7 +340,9 @@ impl<T: Object> Local<T> {
             let failure = self.handle(object, object, call.method, &call.arguments).err();
             if let Some(again) = self.shard().object(&object).scheduled.get_mut(&number) {
                 again.failures = if failure.is_some() { again.failures + 1 } else { 0 };
-                let pause = again.every.saturating_mul(2u64.saturating_pow(again.failures.saturating_sub(1)));
+                let pause = again
+                    .every
+                    .saturating_mul(2u64.saturating_pow(again.failures.saturating_sub(1)));
                 again.time = now.saturating_add(pause.min(BACK_OFF_MS_MAX).max(again.every));
             }
             failures.extend(failure);
@@ -287,7 +354,11 @@ impl<T: Object> Local<T> {
     /// Its time, its number and its object.
     fn first_scheduled(&self) -> Option<(u64, u64, Address)> {
         let living = self.shard.objects.iter().filter(|(_, object)| !object.counters.is_destroyed);
-        living.flat_map(|(at, object)| object.scheduled.iter().map(|(number, call)| (call.time, *number, *at))).min()
+        living
+            .flat_map(|(at, object)| {
+                object.scheduled.iter().map(|(number, call)| (call.time, *number, *at))
+            })
+            .min()
     }
 }
 

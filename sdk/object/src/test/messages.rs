@@ -11,8 +11,9 @@ use crate::host::{REGISTRY, machine};
 use crate::reach::{Arguments, Payment, Reply};
 
 impl<T: Object> Local<T> {
-    /// Runs the messages and replies of this object and those beside it, until none is left. A message to an address without an object
-    /// is refused. Returns the failures of the methods that take replies; those replies stay pending until [`Local::retry`].
+    /// Runs the messages and replies of this object and those beside it, until none is left. A
+    /// message to an address without an object is refused. Returns the failures of the methods that
+    /// take replies; those replies stay pending until [`Local::retry`].
     ///
     /// # Panics
     /// If the objects never stop sending.
@@ -24,18 +25,21 @@ impl<T: Object> Local<T> {
         steps.into_iter().filter_map(Result::err).collect()
     }
 
-    /// Runs only the oldest message or reply, so that a test can act between two. Returns whether there was one.
+    /// Runs only the oldest message or reply, so that a test can act between two. Returns whether
+    /// there was one.
     pub fn deliver_next(&mut self) -> bool {
         self.step().is_some()
     }
 
-    /// Refuses the oldest waiting message without running it, as the network does with `expired` or `shard_busy`.
+    /// Refuses the oldest waiting message without running it, as the network does with `expired` or
+    /// `shard_busy`.
     ///
     /// # Panics
     /// If no message waits.
     #[track_caller]
     pub fn fail_next(&mut self, kind: &str) {
-        let (sender, number, _) = self.oldest(|message| message.reply.is_none()).expect("no message waits");
+        let (sender, number, _) =
+            self.oldest(|message| message.reply.is_none()).expect("no message waits");
         self.answer(sender, number, Err(Refusal::new(kind, "the test has failed this message")));
     }
 
@@ -43,11 +47,14 @@ impl<T: Object> Local<T> {
     #[track_caller]
     pub fn retry(&mut self) -> Vec<Refusal> {
         let (now, objects) = (self.shard.ordinal, self.shard().objects.values_mut());
-        objects.flat_map(|object| object.pending.values_mut()).for_each(|message| _ = message.turn.get_or_insert(now));
+        objects
+            .flat_map(|object| object.pending.values_mut())
+            .for_each(|message| _ = message.turn.get_or_insert(now));
         self.deliver()
     }
 
-    /// The calls that this object has sent and that have not run, oldest first: the object, the method, and the arguments.
+    /// The calls that this object has sent and that have not run, oldest first: the object, the
+    /// method, and the arguments.
     pub fn messages(&self) -> Vec<(Address, u32, Vec<u8>)> {
         let waiting = self.object().pending.values().filter(|message| message.reply.is_none());
         let call = |message: &Message| match &message.content {
@@ -57,7 +64,8 @@ impl<T: Object> Local<T> {
         waiting.filter_map(call).collect()
     }
 
-    /// How many messages and payments of this object are pending, because their replies have not run or have failed.
+    /// How many messages and payments of this object are pending, because their replies have not
+    /// run or have failed.
     pub fn pending(&self) -> usize {
         self.object().pending.len()
     }
@@ -65,8 +73,9 @@ impl<T: Object> Local<T> {
     /// The sender, the number and the content of the oldest of some messages.
     fn oldest(&self, is_wanted: impl Fn(&Message) -> bool) -> Option<(Address, u64, Message)> {
         let objects = self.shard.objects.iter();
-        let all = objects
-            .flat_map(|(sender, object)| object.pending.iter().map(|(number, message)| (*sender, *number, message)));
+        let all = objects.flat_map(|(sender, object)| {
+            object.pending.iter().map(|(number, message)| (*sender, *number, message))
+        });
         let wanted = all.filter(|(_, _, message)| message.turn.is_some() && is_wanted(message));
         wanted
             .min_by_key(|(_, _, message)| message.turn)
@@ -77,7 +86,8 @@ impl<T: Object> Local<T> {
     fn step(&mut self) -> Option<Result<()>> {
         let (sender, number, message) = self.oldest(|_| true)?;
         let Some(reply) = message.reply.clone() else {
-            let outcome = self.receive(message.to, sender, message.amount, message.gas, &message.content);
+            let outcome =
+                self.receive(message.to, sender, message.amount, message.gas, &message.content);
             self.answer(sender, number, outcome);
             return Some(Ok(()));
         };
@@ -96,23 +106,39 @@ impl<T: Object> Local<T> {
                 machine::end_pending(number);
                 Ok(())
             };
-            return Some(self.operate(|| machine::enter(sender, Some(message.to), keep)).map_err(Refusal::from));
+            return Some(
+                self.operate(|| machine::enter(sender, Some(message.to), keep))
+                    .map_err(Refusal::from),
+            );
         }
         self.shard().object(&sender).pending.entry(number).and_modify(|failed| failed.turn = None);
         Some(outcome.map_err(Refusal::from))
     }
 
     /// The method that takes a reply, with its arguments.
-    fn call_for_reply(&self, sender: Address, message: &Message, reply: Result<Vec<u8>>) -> Option<(u32, Vec<u8>)> {
+    fn call_for_reply(
+        &self,
+        sender: Address,
+        message: &Message,
+        reply: Result<Vec<u8>>,
+    ) -> Option<(u32, Vec<u8>)> {
         let Some((method, further)) = &message.then else {
             let receiver = self.shard.objects[&sender]
                 .program
                 .only("receiver")
                 .filter(|_| reply.is_err() && message.amount > 0)?;
-            let memo = if let Content::Memo(memo) = &message.content { memo.clone() } else { String::new() };
-            return Some((receiver, (Payment { amount: message.amount, memo, returned: true },).array()));
+            let memo = if let Content::Memo(memo) = &message.content {
+                memo.clone()
+            } else {
+                String::new()
+            };
+            return Some((
+                receiver,
+                (Payment { amount: message.amount, memo, returned: true },).array(),
+            ));
         };
-        let refusal = reply.as_ref().err().map(|refusal| (refusal.kind.clone(), refusal.text.clone()));
+        let refusal =
+            reply.as_ref().err().map(|refusal| (refusal.kind.clone(), refusal.text.clone()));
         let reply = Reply { answer: reply.unwrap_or_default(), refusal }.to_bytes();
         // The first byte of the array counts its items.
         Some((*method, [&[further[0] + 1], &reply[..], &further[1..]].concat()))
@@ -120,8 +146,12 @@ impl<T: Object> Local<T> {
 
     fn answer(&mut self, sender: Address, number: u64, outcome: Result<Vec<u8>>) {
         let turn = Some(self.shard.ordinal);
-        let message =
-            self.shard().object(&sender).pending.get_mut(&number).expect("it is pending until its reply has run");
+        let message = self
+            .shard()
+            .object(&sender)
+            .pending
+            .get_mut(&number)
+            .expect("it is pending until its reply has run");
         (message.reply, message.turn) = (Some(outcome), turn);
     }
 
@@ -144,18 +174,31 @@ impl<T: Object> Local<T> {
             machine::receive(amount);
             let answer = match content {
                 Content::Call(method, arguments) => {
-                    ensure!(program.offers(*method), "unknown_method", "the program has no method {method}");
-                    machine::check_payable(program.method(*method).is_some_and(|method| method.is_payable));
+                    ensure!(
+                        program.offers(*method),
+                        "unknown_method",
+                        "the program has no method {method}"
+                    );
+                    machine::check_payable(
+                        program.method(*method).is_some_and(|method| method.is_payable),
+                    );
                     machine::handle(*method, arguments)?
                 }
                 Content::Memo(memo) => {
-                    let receiver = program
-                        .only("receiver")
-                        .ok_or_else(|| Refusal::new("no_receiver", "the program takes no plain payments"))?;
-                    machine::handle(receiver, &(Payment { amount, memo: memo.clone(), returned: false },).array())?
+                    let receiver = program.only("receiver").ok_or_else(|| {
+                        Refusal::new("no_receiver", "the program takes no plain payments")
+                    })?;
+                    machine::handle(
+                        receiver,
+                        &(Payment { amount, memo: memo.clone(), returned: false },).array(),
+                    )?
                 }
             };
-            ensure!(answer.len() <= SENT_BYTES_MAX, "answer_too_long", "the answer to a message has at most 1 KiB");
+            ensure!(
+                answer.len() <= SENT_BYTES_MAX,
+                "answer_too_long",
+                "the answer to a message has at most 1 KiB"
+            );
             Ok(answer)
         };
         let gas = declared.unwrap_or(if amount > 0 { FEE_GAS } else { MESSAGE_GAS });

@@ -6,8 +6,10 @@ use crate::call::{Refusal, Result};
 pub type Element = [u8; 32];
 
 /// The halves of the modulus.
-const MODULUS: [[u8; 16]; 2] =
-    [0x30644e72e131a029b85045b68181585d_u128.to_be_bytes(), 0x2833e84879b9709143e1f593f0000001_u128.to_be_bytes()];
+const MODULUS: [[u8; 16]; 2] = [
+    0x30644e72e131a029b85045b68181585d_u128.to_be_bytes(),
+    0x2833e84879b9709143e1f593f0000001_u128.to_be_bytes(),
+];
 
 /// A number as an element.
 pub fn element(number: u128) -> Element {
@@ -26,10 +28,13 @@ pub fn is_element(number: &[u8; 32]) -> bool {
     number.as_slice() < MODULUS.as_flattened()
 }
 
-/// Reads a public signal as snarkjs writes it. Refuses any other form with `bad_element`, so each element has only one text.
+/// Reads a public signal as snarkjs writes it. Refuses any other form with `bad_element`, so each
+/// element has only one text.
 pub fn element_from_decimal(text: &str) -> Result<Element> {
     let number = number(text).filter(is_element);
-    number.ok_or_else(|| Refusal::new("bad_element", "expected a decimal number below the modulus of BN254"))
+    number.ok_or_else(|| {
+        Refusal::new("bad_element", "expected a decimal number below the modulus of BN254")
+    })
 }
 
 /// A decimal number below 2^256 without sign or leading zeros, big endian.
@@ -38,7 +43,8 @@ pub(super) fn number(text: &str) -> Option<[u8; 32]> {
         return None;
     }
     let mut limbs = [0u32; 8];
-    // Nine digits at a time; only the first group can be shorter. Nothing wraps, but checked products take several times the fuel.
+    // Nine digits at a time; only the first group can be shorter. Nothing wraps, but checked
+    // products take several times the fuel.
     for digits in text.as_bytes().rchunks(9).rev() {
         let mut carry = 0u64;
         for digit in digits {
@@ -67,8 +73,10 @@ mod tests {
         for value in [0, 7, 999_999_999, 1_000_000_000, u128::MAX] {
             assert_eq!(element_from_decimal(&value.to_string()).unwrap(), element(value));
         }
-        let modulus = "21888242871839275222246405745257275088548364400416034343698204186575808495617";
-        let two_to_256 = "115792089237316195423570985008687907853269984665640564039457584007913129639936";
+        let modulus =
+            "21888242871839275222246405745257275088548364400416034343698204186575808495617";
+        let two_to_256 =
+            "115792089237316195423570985008687907853269984665640564039457584007913129639936";
         assert!(element_from_decimal(&modulus.replace("617", "616")).is_ok());
         for text in ["", "00", "07", "+7", "-7", " 7", "0x7", "1e3", "७", modulus, two_to_256] {
             assert_eq!(element_from_decimal(text).unwrap_err().kind, "bad_element", "{text}");

@@ -1,4 +1,5 @@
-//! The verifier behind the host function `groth16_verify`. The ledger compiles this file too, so tests and replicas cannot disagree.
+//! The verifier behind the host function `groth16_verify`. The ledger compiles this file too, so
+//! tests and replicas cannot disagree.
 //!
 //! | what | bytes |
 //! | --- | --- |
@@ -39,14 +40,15 @@ pub struct PreparedKey {
 impl Key {
     /// Reads a key and checks all its points. The error is a text for the program's developer.
     pub fn read(mut bytes: &[u8]) -> Result<Key, String> {
-        let bad = |name: &str| format!("the verifying key's {name} is not a point of its group on BN254");
+        let bad =
+            |name: &str| format!("the verifying key's {name} is not a point of its group on BN254");
         let alpha = g1(&mut bytes).ok_or_else(|| bad("alpha"))?;
         let mut next = |name| g2(&mut bytes).ok_or_else(|| bad(name));
         let (beta, gamma, delta) = (next("beta")?, next("gamma")?, next("delta")?);
         if delta.x == gamma.x {
-            return Err(
-                "anybody can forge proofs under a key whose delta is ±gamma: run `snarkjs zkey contribute`".into()
-            );
+            return Err("anybody can forge proofs under a key whose delta is ±gamma: run \
+                        `snarkjs zkey contribute`"
+                .into());
         }
         let mut ic = Vec::new();
         while ic.is_empty() || !bytes.is_empty() {
@@ -57,22 +59,33 @@ impl Key {
 
     /// Makes it ready to verify proofs.
     pub fn prepare(self) -> PreparedKey {
-        PreparedKey { alpha: self.alpha, lines: [self.beta, self.gamma, self.delta].map(Into::into), ic: self.ic }
+        PreparedKey {
+            alpha: self.alpha,
+            lines: [self.beta, self.gamma, self.delta].map(Into::into),
+            ic: self.ic,
+        }
     }
 }
 
 impl PreparedKey {
-    /// Whether the bytes are a proof about these inputs. Fails if the key is for another number of inputs.
+    /// Whether the bytes are a proof about these inputs. Fails if the key is for another number of
+    /// inputs.
     pub fn verify(&self, proof: &[u8], inputs: &[Fr]) -> Result<bool, String> {
-        let Some((constant, points)) = self.ic.split_first().filter(|(_, points)| points.len() == inputs.len()) else {
+        let Some((constant, points)) =
+            self.ic.split_first().filter(|(_, points)| points.len() == inputs.len())
+        else {
             let (wanted, given) = (self.ic.len().saturating_sub(1), inputs.len());
-            return Err(format!("the verifying key is for {wanted} public inputs, not for {given}"));
+            return Err(format!(
+                "the verifying key is for {wanted} public inputs, not for {given}"
+            ));
         };
         let Some((a, b, c)) = read_proof(proof) else { return Ok(false) };
         let public = (weighted_sum(points, inputs) + constant).into_affine();
         let [beta, gamma, delta] = self.lines.clone();
-        // e(A, B) = e(alpha, beta) e(public, gamma) e(C, delta). The target group is written additively, so its 1 is called zero.
-        let product = Bn254::multi_miller_loop([-a, self.alpha, public, c], [b.into(), beta, gamma, delta]);
+        // e(A, B) = e(alpha, beta) e(public, gamma) e(C, delta). The target group is written
+        // additively, so its 1 is called zero.
+        let product =
+            Bn254::multi_miller_loop([-a, self.alpha, public, c], [b.into(), beta, gamma, delta]);
         Ok(Bn254::final_exponentiation(product).is_some_and(|output| output.is_zero()))
     }
 }
@@ -84,10 +97,13 @@ pub fn g1_bytes(point: &G1Affine) -> Vec<u8> {
 
 /// The bytes of a point of G2.
 pub fn g2_bytes(point: &G2Affine) -> Vec<u8> {
-    [point.x.c0, point.x.c1, point.y.c0, point.y.c1].map(|number| number.into_bigint().to_bytes_be()).concat()
+    [point.x.c0, point.x.c1, point.y.c0, point.y.c1]
+        .map(|number| number.into_bigint().to_bytes_be())
+        .concat()
 }
 
-/// Takes one addition for each bit that is set, which is what fuel pays for. The sum of arkworks may start threads.
+/// Takes one addition for each bit that is set, which is what fuel pays for. The sum of arkworks
+/// may start threads.
 fn weighted_sum(points: &[G1Affine], weights: &[Fr]) -> G1Projective {
     let weights: Vec<_> = weights.iter().map(|weight| weight.into_bigint()).collect();
     let mut sum = G1Projective::ZERO;
@@ -116,7 +132,8 @@ fn g2(bytes: &mut &[u8]) -> Option<G2Affine> {
 
 fn point<C: SWCurveConfig>(x: C::BaseField, y: C::BaseField) -> Option<Affine<C>> {
     let point = Affine::<C>::new_unchecked(x, y);
-    (!point.is_zero() && point.is_on_curve() && point.is_in_correct_subgroup_assuming_on_curve()).then_some(point)
+    (!point.is_zero() && point.is_on_curve() && point.is_in_correct_subgroup_assuming_on_curve())
+        .then_some(point)
 }
 
 fn coordinate(bytes: &mut &[u8]) -> Option<Fq> {

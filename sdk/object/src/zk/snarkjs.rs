@@ -1,7 +1,8 @@
 //! Turns the JSON of snarkjs into the bytes that the host takes.
 //!
-//! All coordinates are decimal strings, so it is enough to collect the strings that follow each name. A parser of JSON would double the
-//! size of a program, and the host checks the points anyway.
+//! All coordinates are decimal strings, so it is enough to collect the strings that follow each
+//! name. A parser of JSON would double the size of a program, and the host checks the points
+//! anyway.
 
 use super::elements::number;
 use crate::call::{Refusal, Result};
@@ -11,9 +12,11 @@ use crate::data::Bytes;
 const G1: &[&str] = &["1"];
 const G2: &[&str] = &["1", "0"];
 
-/// Reads the text of `verification_key.json`, or refuses with `bad_verifying_key`. To save fuel, do so in `init` and store the result.
+/// Reads the text of `verification_key.json`, or refuses with `bad_verifying_key`. To save fuel, do
+/// so in `init` and store the result.
 pub fn key_from_json(json: &str) -> Result<Bytes> {
-    let fields = [("vk_alpha_1", G1), ("vk_beta_2", G2), ("vk_gamma_2", G2), ("vk_delta_2", G2), ("IC", G1)];
+    let fields =
+        [("vk_alpha_1", G1), ("vk_beta_2", G2), ("vk_gamma_2", G2), ("vk_delta_2", G2), ("IC", G1)];
     read(json, &fields, "bad_verifying_key")
 }
 
@@ -26,7 +29,9 @@ fn read(json: &str, fields: &[(&str, &[&str])], kind: &str) -> Result<Bytes> {
     let strings: Vec<&str> = json.split('"').skip(1).step_by(2).collect();
     let mut bytes = Bytes::new();
     for (name, one) in fields {
-        let refusal = || Refusal::new(kind, format!("`{name}` is not as snarkjs writes it for groth16 on bn128"));
+        let refusal = || {
+            Refusal::new(kind, format!("`{name}` is not as snarkjs writes it for groth16 on bn128"))
+        };
         bytes.extend_from_slice(points(&strings, name, one).ok_or_else(refusal)?.as_flattened());
     }
     Ok(bytes)
@@ -35,7 +40,9 @@ fn read(json: &str, fields: &[(&str, &[&str])], kind: &str) -> Result<Bytes> {
 /// The coordinates x and y of the points under a name.
 fn points(strings: &[&str], name: &str, one: &[&str]) -> Option<Vec<[u8; 32]>> {
     let rest = strings.splitn(2, |string| *string == name).nth(1)?;
-    let numbers = rest.split(|string| string.starts_with(|first: char| first.is_ascii_alphabetic())).next()?;
+    let numbers = rest
+        .split(|string| string.starts_with(|first: char| first.is_ascii_alphabetic()))
+        .next()?;
     let mut coordinates = Vec::with_capacity(numbers.len());
     for point in numbers.chunks(3 * one.len()) {
         for text in point.strip_suffix(one).filter(|affine| affine.len() == 2 * one.len())? {
@@ -52,11 +59,16 @@ mod tests {
 
     #[test]
     fn fields_may_come_in_any_order_but_points_must_be_whole_and_finite() {
-        let json =
-            r#"{"pi_c":["8","9","1"],"curve":"bn128", "pi_a": ["2", "3", "1"],"pi_b":[["4","5"],["6","7"],["1","0"]]}"#;
+        let json = r#"{"pi_c":["8","9","1"],"curve":"bn128", "pi_a": ["2", "3", "1"],"pi_b":[["4","5"],["6","7"],["1","0"]]}"#;
         assert_eq!(proof_from_json(json).unwrap(), (2..=9).flat_map(element).collect::<Bytes>());
-        for (from, to) in [("pi_a", "A"), (r#""9","1""#, r#""9","0""#), (r#""8","#, ""), ("5", "-5"), ("0", "1")] {
-            assert_eq!(proof_from_json(&json.replace(from, to)).unwrap_err().kind, "bad_proof", "{from}");
+        for (from, to) in
+            [("pi_a", "A"), (r#""9","1""#, r#""9","0""#), (r#""8","#, ""), ("5", "-5"), ("0", "1")]
+        {
+            assert_eq!(
+                proof_from_json(&json.replace(from, to)).unwrap_err().kind,
+                "bad_proof",
+                "{from}"
+            );
         }
         assert_eq!(key_from_json(json).unwrap_err().kind, "bad_verifying_key");
     }

@@ -1,7 +1,9 @@
 //! The blocking form of a connection.
 
 use super::runtime::block_on;
-use crate::{Address, Builder, Data, Digest, Gas, Network, OpenCall, Outcome, Prefix, Result, Signer};
+use crate::{
+    Address, Builder, Data, Digest, Gas, Network, OpenCall, Outcome, Prefix, Result, Signer,
+};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -116,7 +118,12 @@ impl Connection {
     }
 
     /// See [`crate::Connection::create_with`].
-    pub fn create_with(&self, program: Digest, signer: &dyn Signer, init: &[&dyn Data]) -> Result<Address> {
+    pub fn create_with(
+        &self,
+        program: Digest,
+        signer: &dyn Signer,
+        init: &[&dyn Data],
+    ) -> Result<Address> {
         block_on(self.0.create_with(program, signer, init))
     }
 

@@ -2,7 +2,10 @@
 
 use super::connection::Connection;
 use super::runtime::block_on;
-use crate::{Address, Data, Event, Operation, Outcome, Page, PageRange, Pay, Result, Signer, Simulation, Watch};
+use crate::{
+    Address, Data, Event, Operation, Outcome, Page, PageRange, Pay, Result, Signer, Simulation,
+    Watch,
+};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -18,7 +21,11 @@ impl From<crate::SharedObject> for SharedObject {
 
 impl SharedObject {
     /// Without a signer it can only read.
-    pub fn new(connection: &Connection, address: Address, signer: Option<&dyn Signer>) -> SharedObject {
+    pub fn new(
+        connection: &Connection,
+        address: Address,
+        signer: Option<&dyn Signer>,
+    ) -> SharedObject {
         SharedObject(crate::SharedObject::new(connection.as_async(), address, signer))
     }
 
@@ -49,7 +56,12 @@ impl SharedObject {
     }
 
     /// See [`crate::SharedObject::change_paying`].
-    pub fn change_paying<T: Data>(&self, method: u32, arguments: &[&dyn Data], pay: Pay) -> Result<T> {
+    pub fn change_paying<T: Data>(
+        &self,
+        method: u32,
+        arguments: &[&dyn Data],
+        pay: Pay,
+    ) -> Result<T> {
         block_on(self.0.change_paying(method, arguments, pay))
     }
 
@@ -111,7 +123,10 @@ impl<T: Data> Answer<T> {
 }
 
 /// See [`crate::rows`].
-pub fn rows<T: Data>(size: u32, mut query: impl FnMut(PageRange) -> Answer<Page<T>> + Send + 'static) -> Iter<T> {
+pub fn rows<T: Data>(
+    size: u32,
+    mut query: impl FnMut(PageRange) -> Answer<Page<T>> + Send + 'static,
+) -> Iter<T> {
     Iter(crate::rows(size, move |range| query(range).0))
 }
 

@@ -6,10 +6,11 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 use tokio::runtime::{Builder, Runtime};
 
-/// Runs a future of this crate on the calling thread, with its sockets and timers on a background thread.
+/// Runs a future of this crate on the calling thread, with its sockets and timers on a background
+/// thread.
 ///
-/// Unlike tokio's function of this name, it does not panic inside another runtime. It blocks that runtime's thread, though, so prefer the
-/// asynchronous client there.
+/// Unlike tokio's function of this name, it does not panic inside another runtime. It blocks that
+/// runtime's thread, though, so prefer the asynchronous client there.
 pub fn block_on<T>(future: impl Future<Output = T>) -> T {
     let _entered = runtime().enter();
     // The budget of a surrounding task would never be renewed.
@@ -38,6 +39,10 @@ fn runtime() -> &'static Runtime {
     if let Some((_, runtime)) = kept.filter(|(owner, _)| *owner == process) {
         return runtime;
     }
-    let runtime = Builder::new_multi_thread().worker_threads(1).thread_name("smt-client").enable_all().build();
+    let runtime = Builder::new_multi_thread()
+        .worker_threads(1)
+        .thread_name("smt-client")
+        .enable_all()
+        .build();
     kept.insert((process, Box::leak(Box::new(runtime.expect("the system can start a thread"))))).1
 }

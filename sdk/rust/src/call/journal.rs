@@ -1,7 +1,9 @@
-//! The open calls of a connection: one file for each, `FOLDER/GENESIS/ID.call`, with the signed operation.
+//! The open calls of a connection: one file for each, `FOLDER/GENESIS/ID.call`, with the signed
+//! operation.
 //!
-//! The process that sends a call holds the lock of its file, which the system releases when that process dies. The lock only keeps the
-//! call off the list of open ones. Safety does not depend on it, because sending the same bytes twice is harmless.
+//! The process that sends a call holds the lock of its file, which the system releases when that
+//! process dies. The lock only keeps the call off the list of open ones. Safety does not depend on
+//! it, because sending the same bytes twice is harmless.
 
 use crate::{Digest, Error, Result, durable};
 use smt_types::operation::MAX_OPERATION_BYTES;
@@ -35,7 +37,9 @@ impl Journal {
             let mut file = File::create_new(&unfinished)?;
             file.lock()?;
             let written = file.write_all(&bytes).and_then(|()| file.sync_all());
-            let stored = written.and_then(|()| fs::rename(&unfinished, &path)).and_then(|()| durable::sync_dir(folder));
+            let stored = written
+                .and_then(|()| fs::rename(&unfinished, &path))
+                .and_then(|()| durable::sync_dir(folder));
             // The caller hears that nothing was sent, so nothing may send it later.
             stored.inspect_err(|_| drop([&unfinished, &path].map(fs::remove_file)))?;
             Ok(Record { path, _locked: file })
@@ -66,7 +70,9 @@ impl Journal {
                     calls.extend(read_abandoned(&path)?);
                 }
             }
-            calls.sort_by_key(|SignedOperation { operation, .. }| (operation.expires_us, operation.seq));
+            calls.sort_by_key(|SignedOperation { operation, .. }| {
+                (operation.expires_us, operation.seq)
+            });
             Ok(calls)
         })
         .await
@@ -76,17 +82,26 @@ impl Journal {
         self.0.join(signed.operation.id().0.to_hex()).with_extension(EXTENSION)
     }
 
-    async fn on_disk<T: Send + 'static>(self, work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static) -> Result<T> {
+    async fn on_disk<T: Send + 'static>(
+        self,
+        work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
+    ) -> Result<T> {
         let folder = self.0.clone();
-        let done = tokio::task::spawn_blocking(move || work(&folder)).await.unwrap_or_else(|error| Err(error.into()));
+        let done = tokio::task::spawn_blocking(move || work(&folder))
+            .await
+            .unwrap_or_else(|error| Err(error.into()));
         done.map_err(|error| {
-            Error::new("store", format!("the journal of calls in {} has failed: {error}", self.0.display()))
+            Error::new(
+                "store",
+                format!("the journal of calls in {} has failed: {error}", self.0.display()),
+            )
         })
     }
 }
 
 impl Record {
-    /// Forgets the call. If that fails, or a power cut undoes it, the call is listed again and has the same outcome.
+    /// Forgets the call. If that fails, or a power cut undoes it, the call is listed again and has
+    /// the same outcome.
     pub(super) fn remove(self) {
         drop(fs::remove_file(&self.path));
     }
@@ -105,6 +120,8 @@ fn read_abandoned(path: &Path) -> io::Result<Option<SignedOperation>> {
     }
     let mut bytes = Vec::new();
     file.take(MAX_OPERATION_BYTES as u64 + 1).read_to_end(&mut bytes)?;
-    let damaged = |_| io::Error::other(format!("{} is damaged; remove it to give up that call", path.display()));
+    let damaged = |_| {
+        io::Error::other(format!("{} is damaged; remove it to give up that call", path.display()))
+    };
     SignedOperation::from_bytes(&bytes, MAX_OPERATION_BYTES).map(Some).map_err(damaged)
 }

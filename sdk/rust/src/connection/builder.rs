@@ -21,24 +21,36 @@ pub struct Builder<C = Connection> {
 
 impl<C: From<Connection>> Builder<C> {
     pub(crate) fn new(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        let endpoints = endpoints.into_iter().zip(1..).map(|(url, place)| endpoint(url.as_ref(), place)).collect();
-        Builder { endpoints, genesis: Ok(None), genesis_file: None, network: None, journal: None, makes: PhantomData }
+        let endpoints = endpoints
+            .into_iter()
+            .zip(1..)
+            .map(|(url, place)| endpoint(url.as_ref(), place))
+            .collect();
+        Builder {
+            endpoints,
+            genesis: Ok(None),
+            genesis_file: None,
+            network: None,
+            journal: None,
+            makes: PhantomData,
+        }
     }
 
-    /// Names the network by its genesis hash. The connection uses no endpoint of another network, and signs for no other. Get the hash from
-    /// a source that you trust, not from an endpoint.
+    /// Names the network by its genesis hash. The connection uses no endpoint of another network,
+    /// and signs for no other. Get the hash from a source that you trust, not from an endpoint.
     pub fn genesis(self, hash: Digest) -> Self {
         Builder { genesis: Ok(Some(hash)), ..self }
     }
 
     /// Like [`genesis`](Self::genesis), with the hash as 64 hex digits.
     pub fn genesis_hex(self, hash: &str) -> Self {
-        let hash =
-            Digest::from_hex(hash).ok_or_else(|| Error::new("invalid_value", "a genesis hash has 64 hex digits"));
+        let hash = Digest::from_hex(hash)
+            .ok_or_else(|| Error::new("invalid_value", "a genesis hash has 64 hex digits"));
         Builder { genesis: hash.map(Some), ..self }
     }
 
-    /// The content of the genesis file, which saves fetching a long one. It is verified against the hash.
+    /// The content of the genesis file, which saves fetching a long one. It is verified against the
+    /// hash.
     pub fn genesis_file(self, file: Vec<u8>) -> Self {
         Builder { genesis_file: Some(file), ..self }
     }
@@ -48,21 +60,26 @@ impl<C: From<Connection>> Builder<C> {
         Builder { network: Some(network), ..self }
     }
 
-    /// Stores each call in this folder from before it is sent until its caller has the outcome, so that
-    /// [`finish_calls`](Connection::finish_calls) can finish it after a restart. Each call then waits for the disk. Calls with money are
-    /// payments: a [`Wallet`](crate::Wallet) with the same folder finishes those.
+    /// Stores each call in this folder from before it is sent until its caller has the outcome, so
+    /// that [`finish_calls`](Connection::finish_calls) can finish it after a restart. Each call
+    /// then waits for the disk. Calls with money are payments: a [`Wallet`](crate::Wallet) with the
+    /// same folder finishes those.
     pub fn journal(self, folder: impl Into<PathBuf>) -> Self {
         Builder { journal: Some(folder.into()), ..self }
     }
 
     /// Makes the connection, or fails with `invalid_value`. The first call connects.
     pub fn build(self) -> Result<C> {
-        let (endpoints, named, known) = (self.endpoints?, self.genesis?, self.network.as_ref().map(Network::hash));
+        let (endpoints, named, known) =
+            (self.endpoints?, self.genesis?, self.network.as_ref().map(Network::hash));
         if endpoints.is_empty() {
             return Err(Error::new("invalid_value", "a connection needs an endpoint"));
         }
         if named.zip(known).is_some_and(|(named, known)| named != known) {
-            return Err(Error::new("invalid_value", "the network has another genesis hash than the one that is named"));
+            return Err(Error::new(
+                "invalid_value",
+                "the network has another genesis hash than the one that is named",
+            ));
         }
         let inner = Inner {
             endpoints,
@@ -90,16 +107,27 @@ impl<C: From<Connection>> Builder<C> {
 
 /// The error does not repeat the text, which may hold a secret.
 fn endpoint(text: &str, place: usize) -> Result<Uri> {
-    let url = text.strip_prefix("http").map_or(text.to_owned(), |rest| format!("ws{rest}")).parse::<Uri>();
+    let url = text
+        .strip_prefix("http")
+        .map_or(text.to_owned(), |rest| format!("ws{rest}"))
+        .parse::<Uri>();
     let bad = || {
         Error::new(
             "invalid_value",
-            format!("endpoint {place} is no URL like http://host:9401, with http, https, ws or wss"),
+            format!(
+                "endpoint {place} is no URL like http://host:9401, with http, https, ws or wss"
+            ),
         )
     };
     // The parser ignores a port that is out of range.
     let has_bad_port = |url: &Uri| {
-        url.port().is_none() && url.authority().zip(url.host()).is_some_and(|(all, host)| !all.as_str().ends_with(host))
+        url.port().is_none()
+            && url
+                .authority()
+                .zip(url.host())
+                .is_some_and(|(all, host)| !all.as_str().ends_with(host))
     };
-    url.ok().filter(|url| matches!(url.scheme_str(), Some("ws" | "wss")) && !has_bad_port(url)).ok_or_else(bad)
+    url.ok()
+        .filter(|url| matches!(url.scheme_str(), Some("ws" | "wss")) && !has_bad_port(url))
+        .ok_or_else(bad)
 }

@@ -7,8 +7,9 @@ use smt_types::genesis::GENESIS_PART_BYTES;
 use std::collections::BTreeMap;
 use tokio::sync::Mutex;
 
-/// The genesis hash that each endpoint has named, and the bytes that it has sent so far. Only a whole file can be verified, so they are
-/// kept apart: otherwise an honest endpoint would be blamed for a liar's part.
+/// The genesis hash that each endpoint has named, and the bytes that it has sent so far. Only a
+/// whole file can be verified, so they are kept apart: otherwise an honest endpoint would be blamed
+/// for a liar's part.
 #[derive(Default)]
 pub(super) struct Downloads(Mutex<BTreeMap<String, (Digest, Vec<u8>)>>);
 
@@ -47,15 +48,25 @@ mod tests {
         let length = GENESIS_PART_BYTES + 1;
         let serve = |byte: &'static str, last_part_bytes: usize| {
             move |params: Value| async move {
-                let count = if params == json!({ "offset": 0 }) { GENESIS_PART_BYTES } else { last_part_bytes };
+                let count = if params == json!({ "offset": 0 }) {
+                    GENESIS_PART_BYTES
+                } else {
+                    last_part_bytes
+                };
                 Ok(json!({ "part": byte.repeat(count) }))
             }
         };
         for (url, genesis, first_byte) in [("one", 1, 0xaa), ("other", 1, 0xbb), ("one", 2, 0xbb)] {
             let downloads = Downloads::default();
-            assert!(downloads.finish("one", Digest([1; 32]), length, serve("aa", 0)).await.is_err());
-            let file = downloads.finish(url, Digest([genesis; 32]), length, serve("bb", 1)).await.unwrap();
-            assert_eq!((file.len(), file.first(), file.last()), (length, Some(&first_byte), Some(&0xbb)));
+            assert!(
+                downloads.finish("one", Digest([1; 32]), length, serve("aa", 0)).await.is_err()
+            );
+            let file =
+                downloads.finish(url, Digest([genesis; 32]), length, serve("bb", 1)).await.unwrap();
+            assert_eq!(
+                (file.len(), file.first(), file.last()),
+                (length, Some(&first_byte), Some(&0xbb))
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Calls for tools that a person waits for, such as `smt-node wallet`. They try each endpoint once and then report the failure, instead of
-//! retrying until a deadline.
+//! Calls for tools that a person waits for, such as `smt-node wallet`. They try each endpoint once
+//! and then report the failure, instead of retrying until a deadline.
 
 use super::{Connection, ELSEWHERE};
 use crate::endpoint::{Endpoint, Query};
@@ -15,10 +15,12 @@ use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// How long a call waits for an endpoint's rate limit. Others at the same address may have used it up.
+/// How long a call waits for an endpoint's rate limit. Others at the same address may have used it
+/// up.
 const RATE_PATIENCE: Duration = Duration::from_secs(5);
 
-/// The [`Endpoint`] of a [`Sender`](crate::send::Sender) that gives up on a wrong or permanent answer once each endpoint has had its turn.
+/// The [`Endpoint`] of a [`Sender`](crate::send::Sender) that gives up on a wrong or permanent
+/// answer once each endpoint has had its turn.
 #[derive(Debug)]
 pub struct Round {
     connection: Connection,
@@ -60,18 +62,24 @@ impl Endpoint for Round {
 }
 
 impl Connection {
-    /// Makes a JSON-RPC call, and repeats it at the next endpoint while another one may do better, at most as often as there are
-    /// endpoints. All calls but the faucet may be repeated.
+    /// Makes a JSON-RPC call, and repeats it at the next endpoint while another one may do better,
+    /// at most as often as there are endpoints. All calls but the faucet may be repeated.
     ///
     /// # Errors
-    /// The last endpoint's error. If no endpoint accepts a connection, `details["cause"]` has the kind of their failures, or `several`.
+    /// The last endpoint's error. If no endpoint accepts a connection, `details["cause"]` has the
+    /// kind of their failures, or `several`.
     pub async fn call_each<T: DeserializeOwned>(&self, method: &str, params: &Value) -> Result<T> {
-        let malformed = |error| bad_reply(format!("the endpoint's reply to {method} is malformed: {error}"));
-        self.once_each(|| async { serde_json::from_value(self.call(method, params).await?).map_err(malformed) }).await
+        let malformed =
+            |error| bad_reply(format!("the endpoint's reply to {method} is malformed: {error}"));
+        self.once_each(|| async {
+            serde_json::from_value(self.call(method, params).await?).map_err(malformed)
+        })
+        .await
     }
 
-    /// Fetches the genesis and verifies it against the hash that the endpoint names. Unless the connection names its genesis, the caller
-    /// must compare that hash with a trusted one before it passes the network to [`set_network`](Self::set_network).
+    /// Fetches the genesis and verifies it against the hash that the endpoint names. Unless the
+    /// connection names its genesis, the caller must compare that hash with a trusted one before it
+    /// passes the network to [`set_network`](Self::set_network).
     pub async fn claimed_network(&self) -> Result<Network> {
         self.once_each(|| self.download_network()).await
     }
@@ -81,8 +89,8 @@ impl Connection {
         within_rate_limit(|| self.call(method, params)).await
     }
 
-    /// Goes to the first endpoint whose reply to `smt_nodeInfo` is wanted, or else to the first that answers. In that case it returns how
-    /// many have not answered, and otherwise 0.
+    /// Goes to the first endpoint whose reply to `smt_nodeInfo` is wanted, or else to the first
+    /// that answers. In that case it returns how many have not answered, and otherwise 0.
     pub async fn prefer(&self, is_wanted: impl Fn(&Value) -> bool) -> Result<usize> {
         let mut seen = BTreeSet::new();
         loop {
@@ -97,17 +105,22 @@ impl Connection {
         }
     }
 
-    /// The position of the endpoint in use among those that the connection was made with. Connects if necessary.
+    /// The position of the endpoint in use among those that the connection was made with. Connects
+    /// if necessary.
     pub async fn endpoint_index(&self) -> Result<usize> {
         Ok(self.link().await?.index)
     }
 
-    /// Goes on to the next endpoint, if there is another one, because the caller has found an answer to be of no use.
+    /// Goes on to the next endpoint, if there is another one, because the caller has found an
+    /// answer to be of no use.
     pub fn leave_endpoint(&self) {
         self.fail_over(self.turn());
     }
 
-    async fn once_each<T, F: Future<Output = Result<T>>>(&self, attempt: impl Fn() -> F) -> Result<T> {
+    async fn once_each<T, F: Future<Output = Result<T>>>(
+        &self,
+        attempt: impl Fn() -> F,
+    ) -> Result<T> {
         for _ in 1..self.endpoint_count() {
             let turn = self.turn();
             // Connecting tries every endpoint already, so its failure ends the round.
@@ -122,12 +135,17 @@ impl Connection {
 }
 
 /// Repeats an attempt that the rate limit has refused, if the endpoint asks for only a short wait.
-pub(super) async fn within_rate_limit<T, F: Future<Output = Result<T>>>(attempt: impl Fn() -> F) -> Result<T> {
+pub(super) async fn within_rate_limit<T, F: Future<Output = Result<T>>>(
+    attempt: impl Fn() -> F,
+) -> Result<T> {
     let end = Instant::now() + RATE_PATIENCE;
     loop {
         let result = attempt().await;
         let refusal = result.as_ref().err().filter(|error| error.is(&["rate_limited"]));
-        match refusal.and_then(|error| error.number("retry_after_ms")).map(|ms| Duration::from_millis(ms.max(1))) {
+        match refusal
+            .and_then(|error| error.number("retry_after_ms"))
+            .map(|ms| Duration::from_millis(ms.max(1)))
+        {
             Some(wait) if wait < end.saturating_duration_since(Instant::now()) => sleep(wait).await,
             _ => return result,
         }

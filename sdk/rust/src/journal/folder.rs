@@ -1,7 +1,8 @@
 //! Where journals are kept: `networks/<number>/<address>` in a wallet's folder.
 //!
-//! A signature names its network only by the number, and `smt-node wallet sign` may know nothing else. So a network's directory is named
-//! after the number, and `pin.json` ties it to the first genesis that is seen with that number.
+//! A signature names its network only by the number, and `smt-node wallet sign` may know nothing
+//! else. So a network's directory is named after the number, and `pin.json` ties it to the first
+//! genesis that is seen with that number.
 
 use super::{JournalError, Result};
 use crate::store::Store;
@@ -17,10 +18,11 @@ const PIN: &str = "pin.json";
 /// Longest pin file, in bytes.
 const PIN_BYTES_MAX: usize = 4_096;
 
-/// The user's wallet folder, which `smt-node wallet` and this library share: `SMT_WALLET_DIR`, or `smt/wallet` in the user's data
-/// directory. `None` for a user without a home.
+/// The user's wallet folder, which `smt-node wallet` and this library share: `SMT_WALLET_DIR`, or
+/// `smt/wallet` in the user's data directory. `None` for a user without a home.
 pub fn default_folder() -> Option<PathBuf> {
-    let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let set =
+        |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     let data = set("XDG_DATA_HOME").or_else(|| set("LOCALAPPDATA").filter(|_| cfg!(windows)));
     let data = data.or_else(|| set("HOME").map(|home| home.join(".local/share")));
     set("SMT_WALLET_DIR").or_else(|| data.map(|data| data.join("smt/wallet")))
@@ -59,9 +61,14 @@ impl Pin {
         let bytes = Store::on_disk(dir).read(PIN, PIN_BYTES_MAX);
         let Some(bytes) = bytes.map_err(|source| file_error(dir, source))? else { return Ok(None) };
         // The version comes first, because a later one may have other fields.
-        let Versioned { version } = serde_json::from_slice(&bytes).map_err(|error| damaged(dir, error))?;
+        let Versioned { version } =
+            serde_json::from_slice(&bytes).map_err(|error| damaged(dir, error))?;
         if version != VERSION {
-            return Err(JournalError::Version { path: dir.to_owned(), found: version, known: VERSION });
+            return Err(JournalError::Version {
+                path: dir.to_owned(),
+                found: version,
+                known: VERSION,
+            });
         }
         let pin: PinFile = serde_json::from_slice(&bytes).map_err(|error| damaged(dir, error))?;
         match (Digest::from_hex(&pin.genesis_hash), Digest::from_hex(&pin.file_digest)) {
@@ -72,17 +79,24 @@ impl Pin {
 
     /// Pins a network's directory, unless it is pinned already. Returns the pin that it has.
     pub fn keep(self, dir: &Path) -> Result<Pin> {
-        let pin = PinFile { version: VERSION, genesis_hash: self.hash.to_hex(), file_digest: self.file.to_hex() };
+        let pin = PinFile {
+            version: VERSION,
+            genesis_hash: self.hash.to_hex(),
+            file_digest: self.file.to_hex(),
+        };
         let bytes = serde_json::to_vec(&pin).map_err(|error| damaged(dir, error))?;
         Store::on_disk(dir).create(PIN, &bytes).map_err(|source| file_error(dir, source))?;
         Pin::read(dir)?.ok_or_else(|| damaged(dir, "it was deleted while being read"))
     }
 
-    /// The directory of this genesis in a wallet's folder: that of its number, or `<number>-<hash>` if another genesis has that one.
+    /// The directory of this genesis in a wallet's folder: that of its number, or `<number>-<hash>`
+    /// if another genesis has that one.
     pub(crate) fn directory(self, folder: &Path, network: NetworkId) -> Result<PathBuf> {
         let first = network_dir(folder, network);
         let other = first.with_file_name(format!("{network}-{}", self.hash.to_hex()));
-        let has_other = other.try_exists().map_err(|source| JournalError::File { path: other.clone(), source })?;
+        let has_other = other
+            .try_exists()
+            .map_err(|source| JournalError::File { path: other.clone(), source })?;
         Ok(if !has_other && self.keep(&first)? == self { first } else { other })
     }
 }

@@ -19,8 +19,9 @@ pub struct Plan {
 pub enum PlanError {
     /// The journal has later payments, but none at the next seq.
     #[error(
-        "the account's next seq is {missing}, but this wallet has signed seq {held} and nothing at {missing}. Either the endpoint is \
-         behind (try again, or use another one), or the key is also used elsewhere, or a payment was signed ahead of its turn"
+        "the account's next seq is {missing}, but this wallet has signed seq {held} and nothing \
+         at {missing}. Either the endpoint is behind (try again, or use another one), or the key \
+         is also used elsewhere, or a payment was signed ahead of its turn"
     )]
     Gap {
         /// The seq without a payment.
@@ -54,10 +55,12 @@ impl PlanError {
 
 /// Chooses the next seq.
 ///
-/// `next`: all lower seqs are proven to be settled; 0 if nothing is proven. `asked`: the user's choice. `held`: the
-/// seqs in the journal. The result is never in `held` and never a seq that a receipt or a seq proof shows to be settled.
+/// `next`: all lower seqs are proven to be settled; 0 if nothing is proven. `asked`: the user's
+/// choice. `held`: the seqs in the journal. The result is never in `held` and never a seq that a
+/// receipt or a seq proof shows to be settled.
 pub fn plan(next: Seq, asked: Option<Seq>, held: &BTreeMap<Seq, State>) -> Result<Plan, PlanError> {
-    let settled = held.iter().rev().find(|(_, state)| **state != State::Signed).map(|(seq, _)| *seq);
+    let settled =
+        held.iter().rev().find(|(_, state)| **state != State::Signed).map(|(seq, _)| *seq);
     // An outcome proves that its seq and all lower ones are settled.
     let floor = match settled {
         Some(seq) => seq.next().ok_or(PlanError::Exhausted)?.max(next),
@@ -70,7 +73,9 @@ pub fn plan(next: Seq, asked: Option<Seq>, held: &BTreeMap<Seq, State>) -> Resul
         sign_at = sign_at.next().ok_or(PlanError::Exhausted)?;
     }
     match asked {
-        Some(seq) if seq < floor || held.contains_key(&seq) => Err(PlanError::Used { asked: seq, next: sign_at }),
+        Some(seq) if seq < floor || held.contains_key(&seq) => {
+            Err(PlanError::Used { asked: seq, next: sign_at })
+        }
         // A payment ahead of the next seq waits for the earlier ones anyway.
         Some(seq) => Ok(Plan { resend, sign_at: seq }),
         None => match held.range(sign_at..).next() {

@@ -114,14 +114,18 @@ fn outcome_is_told_once_there_is_one() {
     in_both_stores(|journal, _| {
         lock_within(&journal, 0).unwrap().record(signed(0, 5)).unwrap();
         journal.reported(Seq(0)).unwrap();
-        let on_its_way = Note { state: State::Signed, is_open: true, is_certified: false, is_accepted: true };
+        let on_its_way =
+            Note { state: State::Signed, is_open: true, is_certified: false, is_accepted: true };
         assert_eq!(journal.note(Seq(0)).unwrap(), on_its_way);
         journal.finish(&[(Seq(0), b"first".to_vec())]).unwrap();
         journal.finish(&[(Seq(0), b"second".to_vec())]).unwrap();
         assert_eq!(journal.receipt(Seq(0)).unwrap().unwrap(), b"first");
         assert_eq!(journal.open_entries().unwrap(), [signed(0, 5)]);
         journal.reported(Seq(0)).unwrap();
-        assert_eq!(journal.note(Seq(0)).unwrap(), Note { state: State::Paid, is_open: false, ..on_its_way });
+        assert_eq!(
+            journal.note(Seq(0)).unwrap(),
+            Note { state: State::Paid, is_open: false, ..on_its_way }
+        );
         // Submitting it again does not reopen it.
         lock_within(&journal, 0).unwrap().record(signed(0, 5)).unwrap();
         assert!(journal.open_entries().unwrap().is_empty());
@@ -147,7 +151,10 @@ fn payment_is_claimed_as_long_as_somebody_is_at_work_on_it() {
 fn paying_reads_only_the_newest_and_the_open_payments() {
     in_both_stores(|journal, _| {
         for seq in 0..8 {
-            let entry = lock_within(&journal, 0).unwrap().record(keyed(seq, &format!("order {seq}"))).unwrap();
+            let entry = lock_within(&journal, 0)
+                .unwrap()
+                .record(keyed(seq, &format!("order {seq}")))
+                .unwrap();
             journal.secure(&[entry]).unwrap();
             journal.finish(&[(Seq(seq), b"receipt".to_vec())]).unwrap();
             if seq != 2 {
@@ -187,12 +194,22 @@ fn no_crash_gives_a_seq_or_a_key_to_two_payments() {
             left.push(sign_next(dir.path(), 200 + round, key).unwrap());
         }
         for entry in &left {
-            assert_eq!(open(dir.path()).entry(entry.seq()).unwrap().as_ref(), Some(entry), "{steps} steps");
+            assert_eq!(
+                open(dir.path()).entry(entry.seq()).unwrap().as_ref(),
+                Some(entry),
+                "{steps} steps"
+            );
         }
         let all = open(dir.path()).open_entries().unwrap();
-        assert_eq!(all.iter().filter_map(|entry| entry.key.as_deref()).collect::<Vec<_>>(), ["a", "b"]);
+        assert_eq!(
+            all.iter().filter_map(|entry| entry.key.as_deref()).collect::<Vec<_>>(),
+            ["a", "b"]
+        );
         // Seqs have no gap: a crash loses no number, and hides no payment.
-        assert_eq!(open(dir.path()).seqs().unwrap(), (0..all.len() as u64).map(Seq).collect::<Vec<_>>());
+        assert_eq!(
+            open(dir.path()).seqs().unwrap(),
+            (0..all.len() as u64).map(Seq).collect::<Vec<_>>()
+        );
     }
 }
 
@@ -218,8 +235,15 @@ fn crash_leaves_the_first_payments_of_a_run_with_their_keys() {
         crash::AFTER.set(None);
         complete(dir.path()).unwrap();
         let journal = open(dir.path());
-        assert_eq!((journal.by_keys(&keys).unwrap(), journal.open_entries().unwrap()), (run.clone(), vec![]));
-        assert!(receipts.iter().all(|(seq, receipt)| journal.receipt(*seq).unwrap().as_ref() == Some(receipt)));
+        assert_eq!(
+            (journal.by_keys(&keys).unwrap(), journal.open_entries().unwrap()),
+            (run.clone(), vec![])
+        );
+        assert!(
+            receipts
+                .iter()
+                .all(|(seq, receipt)| journal.receipt(*seq).unwrap().as_ref() == Some(receipt))
+        );
         if first.is_ok() {
             break;
         }
@@ -231,7 +255,10 @@ fn crash_leaves_the_first_payments_of_a_run_with_their_keys() {
 fn another_genesis_with_the_same_number_has_a_directory_of_its_own() {
     let dir = tempfile::tempdir().unwrap();
     let of = |byte| {
-        let pin = folder::Pin { hash: smt_types::Digest([byte; 32]), file: smt_types::Digest([byte; 32]) };
+        let pin = folder::Pin {
+            hash: smt_types::Digest([byte; 32]),
+            file: smt_types::Digest([byte; 32]),
+        };
         pin.directory(dir.path(), NETWORK).unwrap()
     };
     assert_eq!(of(1), folder::network_dir(dir.path(), NETWORK));
@@ -260,7 +287,8 @@ fn racing_wallets_get_a_seq_each() {
     assert_eq!(seqs, (0..WALLETS * PAYMENTS).collect());
 }
 
-/// Without a working lock, as on some network file systems, a file's name can still be used only once.
+/// Without a working lock, as on some network file systems, a file's name can still be used only
+/// once.
 #[test]
 fn racing_records_at_one_seq_have_one_winner() {
     let dir = Arc::new(tempfile::tempdir().unwrap());
@@ -297,7 +325,8 @@ fn busy_lock_is_said_after_the_time_allowed() {
 #[test]
 fn plans_by_hand() {
     use State::{Dead, Paid, Signed};
-    let held = |entries: &[(u64, State)]| entries.iter().map(|(seq, state)| (Seq(*seq), *state)).collect();
+    let held =
+        |entries: &[(u64, State)]| entries.iter().map(|(seq, state)| (Seq(*seq), *state)).collect();
     let yes = |next, entries: &[(u64, State)]| {
         let plan = plan(Seq(next), None, &held(entries)).unwrap();
         (plan.resend.into_iter().map(|seq| seq.0).collect::<Vec<_>>(), plan.sign_at.0)
@@ -307,12 +336,17 @@ fn plans_by_hand() {
     assert_eq!(yes(5, &[(0, Signed)]), (vec![], 5), "passed without us");
     assert_eq!(yes(0, &[(0, Signed), (1, Signed)]), (vec![0, 1], 2));
     assert_eq!(yes(0, &[(0, Dead), (1, Signed)]), (vec![1], 2));
-    assert_eq!(yes(0, &[(0, Signed), (1, Paid)]), (vec![], 2), "a receipt outranks an endpoint that is behind");
+    assert_eq!(
+        yes(0, &[(0, Signed), (1, Paid)]),
+        (vec![], 2),
+        "a receipt outranks an endpoint that is behind"
+    );
     let no = |next, entries: &[(u64, State)]| plan(Seq(next), None, &held(entries)).unwrap_err();
     assert_eq!(no(1, &[(3, Signed)]), PlanError::Gap { missing: Seq(1), held: Seq(3) });
     assert_eq!(no(u64::MAX, &[(u64::MAX, Signed)]), PlanError::Exhausted);
     assert_eq!(no(0, &[(u64::MAX, Paid)]), PlanError::Exhausted);
-    let asked = |next, seq, entries: &[(u64, State)]| plan(Seq(next), Some(Seq(seq)), &held(entries));
+    let asked =
+        |next, seq, entries: &[(u64, State)]| plan(Seq(next), Some(Seq(seq)), &held(entries));
     assert_eq!(asked(1, 1, &[(3, Signed)]).unwrap(), Plan { resend: vec![], sign_at: Seq(1) });
     assert_eq!(asked(1, 3, &[(3, Signed)]), Err(PlanError::Used { asked: Seq(3), next: Seq(1) }));
     assert_eq!(asked(4, 2, &[]), Err(PlanError::Used { asked: Seq(2), next: Seq(4) }));

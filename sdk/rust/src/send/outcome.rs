@@ -10,7 +10,8 @@ use smt_types::{Address, Amount, PaymentId, Seq};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How far back a wallet searches for the payment of an idempotency key, unless it is told otherwise.
+/// How far back a wallet searches for the payment of an idempotency key, unless it is told
+/// otherwise.
 pub const IDEMPOTENCY_PERIOD: Duration = Duration::from_secs(24 * 3600);
 
 /// Most payments that are signed and submitted together. A node holds 1,024 of one payer.
@@ -29,11 +30,13 @@ pub struct Request {
     pub payee: Address,
     /// Amount in base units.
     pub amount: Amount,
-    /// Note to the payee, at most 64 bytes, or a [call](smt_types::payment::call_memo) of an object's method.
+    /// Note to the payee, at most 64 bytes, or a [call](smt_types::payment::call_memo) of an
+    /// object's method.
     pub memo: Vec<u8>,
     /// All requests with this key stand for one payment. 1 to 255 bytes.
     pub idempotency_key: Option<String>,
-    /// How far back to search for a payment that another device has made with that key. Zero turns the search off.
+    /// How far back to search for a payment that another device has made with that key. Zero turns
+    /// the search off.
     pub idempotency_period: Duration,
     /// Pay again even if an equal request without a key is unfinished.
     pub again: bool,
@@ -45,12 +48,25 @@ impl Request {
     /// A request without an idempotency key, at the next seq.
     pub fn new(payee: Address, amount: Amount, memo: Vec<u8>) -> Request {
         let idempotency_period = IDEMPOTENCY_PERIOD;
-        Request { payee, amount, memo, idempotency_key: None, idempotency_period, again: false, seq: None }
+        Request {
+            payee,
+            amount,
+            memo,
+            idempotency_key: None,
+            idempotency_period,
+            again: false,
+            seq: None,
+        }
     }
 
-    /// Refuses what a node would refuse for its form. Once signed, such a payment could never get an outcome.
+    /// Refuses what a node would refuse for its form. Once signed, such a payment could never get
+    /// an outcome.
     pub fn check(&self, payer: &Address) -> Result<(), SendError> {
-        if let Some(bytes) = self.idempotency_key.as_ref().map(String::len).filter(|n| !(1..=MAX_KEY_BYTES).contains(n))
+        if let Some(bytes) = self
+            .idempotency_key
+            .as_ref()
+            .map(String::len)
+            .filter(|n| !(1..=MAX_KEY_BYTES).contains(n))
         {
             let message = format!("an idempotency key has 1 to {MAX_KEY_BYTES} bytes, not {bytes}");
             return Err(SendError::Refused { kind: "invalid_value", message });
@@ -83,7 +99,10 @@ pub struct Patience {
 impl Patience {
     /// Waits for `wait`, at most `timeout` from now.
     pub fn new(wait: Progress, timeout: Duration) -> Patience {
-        Patience { wait, deadline: Instant::now() + timeout.min(Duration::from_secs(u32::MAX.into())) }
+        Patience {
+            wait,
+            deadline: Instant::now() + timeout.min(Duration::from_secs(u32::MAX.into())),
+        }
     }
 
     /// The time until the deadline.
@@ -150,7 +169,10 @@ pub enum SendError {
     #[error("{0}; nothing was signed")]
     Signer(#[source] Error),
     /// The idempotency key stands for a payment with other terms. Nothing was signed.
-    #[error("the idempotency key belongs to payment {id} at seq {seq}, which has other terms; nothing was signed")]
+    #[error(
+        "the idempotency key belongs to payment {id} at seq {seq}, which has other terms; nothing \
+         was signed"
+    )]
     Mismatch {
         /// That payment's seq.
         seq: Seq,
@@ -159,9 +181,10 @@ pub enum SendError {
     },
     /// Another device may have paid with the idempotency key. Nothing was signed.
     #[error(
-        "nothing was signed, because another device may have paid with this idempotency key: the search of the account's payments \
-        stopped at seq {seq} ({cause}). Try again, or use a node with a longer history. If you know that the key is unused, shorten \
-        the idempotency period; 0 turns the search off"
+        "nothing was signed, because another device may have paid with this idempotency key: the \
+         search of the account's payments stopped at seq {seq} ({cause}). Try again, or use a \
+         node with a longer history. If you know that the key is unused, shorten the idempotency \
+         period; 0 turns the search off"
     )]
     Unsearched {
         /// The highest seq that may have that payment.
@@ -171,8 +194,9 @@ pub enum SendError {
     },
     /// An earlier payment must get its outcome first. Nothing was signed.
     #[error(
-        "the earlier payment {id} at seq {seq} was sent again but has no outcome yet ({cause}); nothing new was signed. \
-        A signed payment cannot be withdrawn: if the account cannot afford that one, pay in what is missing"
+        "the earlier payment {id} at seq {seq} was sent again but has no outcome yet ({cause}); \
+         nothing new was signed. A signed payment cannot be withdrawn: if the account cannot \
+         afford that one, pay in what is missing"
     )]
     InTheWay {
         /// Its seq.
@@ -185,8 +209,9 @@ pub enum SendError {
     },
     /// The endpoint's next seq is not confirmed. Nothing was signed.
     #[error(
-        "the endpoint reports next seq {said}, but the newest state signed by the account's committee has {shown}; nothing was signed. \
-        If the key was just used elsewhere, try again later. Otherwise use another endpoint"
+        "the endpoint reports next seq {said}, but the newest state signed by the account's \
+         committee has {shown}; nothing was signed. If the key was just used elsewhere, try again \
+         later. Otherwise use another endpoint"
     )]
     NextSeq {
         /// The endpoint's value.
@@ -196,7 +221,8 @@ pub enum SendError {
     },
     /// An equal payment exists at another seq. Nothing was signed.
     #[error(
-        "the outcome of the equal payment {id} at seq {seq} is unknown, so a payment at seq {asked} might pay twice; nothing was signed"
+        "the outcome of the equal payment {id} at seq {seq} is unknown, so a payment at seq \
+         {asked} might pay twice; nothing was signed"
     )]
     Equal {
         /// The requested seq.
@@ -222,7 +248,10 @@ pub enum SendError {
         cause: Box<Error>,
     },
     /// It will never be applied, as signed by the committee of the payer's shard.
-    #[error("payment {id} at seq {seq} will never be applied: {} (signed by the shard's committee)", taken_by(fate))]
+    #[error(
+        "payment {id} at seq {seq} will never be applied: {} (signed by the shard's committee)",
+        taken_by(fate)
+    )]
     Dead {
         /// Its seq.
         seq: Seq,
@@ -231,7 +260,8 @@ pub enum SendError {
         /// What took the seq.
         fate: Fate,
     },
-    /// The object has refused it, as signed by the committee of the object's shard. The amount is on its way back.
+    /// The object has refused it, as signed by the committee of the object's shard. The amount is
+    /// on its way back.
     #[error("the object has refused payment {id} at seq {seq}: {}", refusal.text)]
     Returned {
         /// Its seq.
@@ -244,13 +274,16 @@ pub enum SendError {
         receipt: Vec<u8>,
     },
     /// The endpoint says that its seq went to another payment, but no signature confirms it.
-    #[error("the endpoint reports `{said}` for payment {id} at seq {seq}, but no signature confirms it")]
+    #[error(
+        "the endpoint reports `{said}` for payment {id} at seq {seq}, but no signature confirms it"
+    )]
     Unshown {
         /// Its seq.
         seq: Seq,
         /// Its id.
         id: PaymentId,
-        /// Whether the seq is settled in a state signed by the committee: the payment is paid, or never will be.
+        /// Whether the seq is settled in a state signed by the committee: the payment is paid, or
+        /// never will be.
         is_passed: bool,
         /// The kind of the endpoint's answer.
         said: String,
@@ -267,7 +300,10 @@ pub enum SendError {
         cause: Box<Error>,
     },
     /// The endpoint reports `final`, but its receipt is invalid.
-    #[error("the endpoint reports payment {id} at seq {seq} as final, but its receipt is invalid: {cause}")]
+    #[error(
+        "the endpoint reports payment {id} at seq {seq} as final, but its receipt is invalid: \
+         {cause}"
+    )]
     Unproven {
         /// Its seq.
         seq: Seq,
@@ -319,7 +355,8 @@ fn word(stage: Option<Progress>) -> &'static str {
 }
 
 impl SendError {
-    /// The request's payment, if it is signed. Unless it is [settled](SendError::settled), it may be paid or be paid later.
+    /// The request's payment, if it is signed. Unless it is [settled](SendError::settled), it may
+    /// be paid or be paid later.
     pub fn payment(&self) -> Option<(Seq, PaymentId)> {
         match self {
             SendError::Unfinished { seq, id, .. }
@@ -333,26 +370,44 @@ impl SendError {
         }
     }
 
-    /// The seq of the request's payment, if this error is its proven outcome: it is dead, or an object has refused it.
+    /// The seq of the request's payment, if this error is its proven outcome: it is dead, or an
+    /// object has refused it.
     pub fn settled(&self) -> Option<Seq> {
-        if let SendError::Dead { seq, .. } | SendError::Returned { seq, .. } = self { Some(*seq) } else { None }
+        if let SendError::Dead { seq, .. } | SendError::Returned { seq, .. } = self {
+            Some(*seq)
+        } else {
+            None
+        }
     }
 
-    /// Once the request's payment is signed, no error may pass for one after which nothing was signed.
+    /// Once the request's payment is signed, no error may pass for one after which nothing was
+    /// signed.
     pub(super) fn concerning(self, entry: &Entry) -> SendError {
         if self.payment().is_some() { self } else { self.holding_up(entry) }
     }
 
-    /// The error of a signed payment that has no outcome because of this error, which is not its own.
+    /// The error of a signed payment that has no outcome because of this error, which is not its
+    /// own.
     pub(super) fn holding_up(&self, entry: &Entry) -> SendError {
-        let earlier = if let SendError::InTheWay { seq, id, .. } = self { Some((*seq, *id)) } else { self.payment() };
+        let earlier = if let SendError::InTheWay { seq, id, .. } = self {
+            Some((*seq, *id))
+        } else {
+            self.payment()
+        };
         let cause = match earlier {
-            Some((seq, id)) => {
-                Error::passing("in_the_way", format!("the earlier payment {id} at seq {seq} has no outcome yet"))
-            }
+            Some((seq, id)) => Error::passing(
+                "in_the_way",
+                format!("the earlier payment {id} at seq {seq} has no outcome yet"),
+            ),
             None => Error::passing("store", self.to_string()),
         };
-        SendError::Unfinished { seq: entry.seq(), id: entry.id(), stage: None, waits: None, cause: Box::new(cause) }
+        SendError::Unfinished {
+            seq: entry.seq(),
+            id: entry.id(),
+            stage: None,
+            waits: None,
+            cause: Box::new(cause),
+        }
     }
 }
 

@@ -8,7 +8,8 @@ use crate::journal::Entry;
 use crate::{Address, Error, Network, Payment};
 use smt_types::PaymentId;
 
-/// Waits for the reply of `object` to the payment `id`, and verifies its receipt. The result has either an answer or a refusal.
+/// Waits for the reply of `object` to the payment `id`, and verifies its receipt. The result has
+/// either an answer or a refusal.
 ///
 /// # Errors
 /// The last attempt's error, once the deadline has passed or no endpoint is left to ask.
@@ -36,7 +37,8 @@ impl Sender<'_> {
         if !entry.signed.payment.payee.is_object() {
             return Ok(sent);
         }
-        let reply = Box::pin(self.reply(entry, patience)).await.map_err(|error| error.concerning(entry));
+        let reply =
+            Box::pin(self.reply(entry, patience)).await.map_err(|error| error.concerning(entry));
         let Payment { answer, refusal, receipt, .. } = reply?;
         if let Some(refusal) = refusal {
             return Err(SendError::Returned { seq: entry.seq(), id: entry.id(), refusal, receipt });
@@ -45,17 +47,30 @@ impl Sender<'_> {
         Ok(Sent { stage: Progress::Credited, paid, ..sent })
     }
 
-    /// The reply from the journal, or else from the network. The journal keeps it, because an idempotency key outlives a node's history.
+    /// The reply from the journal, or else from the network. The journal keeps it, because an
+    /// idempotency key outlives a node's history.
     async fn reply(&self, entry: &Entry, patience: Patience) -> Result<Payment> {
         let (seq, id) = (entry.seq(), entry.id());
-        if let Some(reply) = self.journal.reply(seq)?.and_then(|stored| self.network.verify_receipt(&stored).ok()) {
+        if let Some(reply) =
+            self.journal.reply(seq)?.and_then(|stored| self.network.verify_receipt(&stored).ok())
+        {
             return Ok(reply);
         }
         let payment = (id, self.show(&entry.signed.payment.payee));
-        let reply = await_reply(self.endpoint, self.network, payment, patience).await.map_err(|cause| {
-            let cause = Error::passing("outcome_unknown", format!("no receipt shows the object's reply: {cause}"));
-            SendError::Unfinished { seq, id, stage: Some(Progress::Final), waits: None, cause: Box::new(cause) }
-        })?;
+        let reply =
+            await_reply(self.endpoint, self.network, payment, patience).await.map_err(|cause| {
+                let cause = Error::passing(
+                    "outcome_unknown",
+                    format!("no receipt shows the object's reply: {cause}"),
+                );
+                SendError::Unfinished {
+                    seq,
+                    id,
+                    stage: Some(Progress::Final),
+                    waits: None,
+                    cause: Box::new(cause),
+                }
+            })?;
         let (journal, receipt) = (self.journal.clone(), reply.receipt.clone());
         off_thread(move || journal.replied(seq, &receipt)).await?;
         Ok(reply)

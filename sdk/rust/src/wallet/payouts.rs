@@ -21,22 +21,33 @@ pub struct Payout {
 }
 
 impl Wallet {
-    /// Makes many payments, much faster than [`pay_once`](Self::pay_once) would, and returns the result that it would give for each, in
-    /// the order of the list. Repeat the call until none is retryable: with one journal, no idempotency key is paid twice.
+    /// Makes many payments, much faster than [`pay_once`](Self::pay_once) would, and returns the
+    /// result that it would give for each, in the order of the list. Repeat the call until none is
+    /// retryable: with one journal, no idempotency key is paid twice.
     ///
-    /// It signs, stores and submits up to 1,000 payments at once, and each 1,000 have the whole timeout. A signed payment cannot be
-    /// withdrawn, so finish a list with the journal that began it. Use its keys with another journal only two minutes after that.
+    /// It signs, stores and submits up to 1,000 payments at once, and each 1,000 have the whole
+    /// timeout. A signed payment cannot be withdrawn, so finish a list with the journal that began
+    /// it. Use its keys with another journal only two minutes after that.
     ///
     /// # Errors
-    /// Only if it has signed nothing. It first checks each payout, and that the account can afford all that are unpaid. For an invalid one,
-    /// the details have its `index`.
+    /// Only if it has signed nothing. It first checks each payout, and that the account can afford
+    /// all that are unpaid. For an invalid one, the details have its `index`.
     pub async fn pay_many(&self, payouts: &[Payout]) -> Result<Vec<Result<Payment>>> {
         let (requests, signer) = (self.requests(payouts).await?, Checked::new(&*self.signer));
         let (mut results, mut has_signed, mut ended) = (Vec::new(), false, Vec::new());
         for part in requests.chunks(RUN_MAX) {
             // A run checks only its own payments.
             let whole = (results.is_empty() && requests.len() > RUN_MAX).then_some(&requests[..]);
-            match Box::pin(self.pay_run(&signer, part, whole, &mut results, &mut has_signed, &mut ended)).await {
+            match Box::pin(self.pay_run(
+                &signer,
+                part,
+                whole,
+                &mut results,
+                &mut has_signed,
+                &mut ended,
+            ))
+            .await
+            {
                 Err(error) if !has_signed => return Err(error),
                 Err(error) => results.resize(requests.len(), Err(error)),
                 Ok(()) => continue,
@@ -57,11 +68,14 @@ impl Wallet {
         let (payer, mut keys) = (Checked::new(&*self.signer).public()?.address(), BTreeSet::new());
         let relay = Relay::new(&self.connection, self.patience().deadline);
         let mut request = |Payout { payee, amount, memo, idempotency_key: key }: &Payout| {
-            let request = Request::new(payee.within(network.prefix())?, Amount(*amount), memo.clone());
-            let (idempotency_key, idempotency_period) = (Some(key.clone()), self.idempotency_period);
+            let request =
+                Request::new(payee.within(network.prefix())?, Amount(*amount), memo.clone());
+            let (idempotency_key, idempotency_period) =
+                (Some(key.clone()), self.idempotency_period);
             let request = Request { idempotency_key, idempotency_period, ..request };
             request.check(&payer).map_err(|error| unsigned(error, &relay))?;
-            let repeated = || Error::new("invalid_value", "an earlier payout has the same idempotency key");
+            let repeated =
+                || Error::new("invalid_value", "an earlier payout has the same idempotency key");
             keys.insert(key.clone()).then_some(request).ok_or_else(repeated)
         };
         let at = |index: usize, error: Error| Error {
@@ -69,12 +83,18 @@ impl Wallet {
             details: [("index".into(), index.to_string())].into(),
             ..error
         };
-        payouts.iter().enumerate().map(|(index, payout)| request(payout).map_err(|error| at(index, error))).collect()
+        payouts
+            .iter()
+            .enumerate()
+            .map(|(index, payout)| request(payout).map_err(|error| at(index, error)))
+            .collect()
     }
 
-    /// Sends one run, after checking the `whole` list. Adds its results, unless the call can still fail as a whole.
+    /// Sends one run, after checking the `whole` list. Adds its results, unless the call can still
+    /// fail as a whole.
     ///
-    /// Until something is signed, a later run can fail the whole call. So finished payments stay open until then, and `ended` collects them.
+    /// Until something is signed, a later run can fail the whole call. So finished payments stay
+    /// open until then, and `ended` collects them.
     async fn pay_run(
         &self,
         signer: &Checked,
@@ -88,11 +108,16 @@ impl Wallet {
         let endpoint = &Relay::new(&self.connection, patience.deadline);
         let sender = Sender { endpoint, network: &network, journal, on_resend: &|_, _| {} };
         if let Some(whole) = whole {
-            sender.check_all(signer, whole, patience).await.map_err(|error| unsigned(error, endpoint))?;
+            sender
+                .check_all(signer, whole, patience)
+                .await
+                .map_err(|error| unsigned(error, endpoint))?;
         }
         let mut run = Run::default();
-        let end =
-            sender.send_run(signer, requests, patience, &mut run).await.map_err(|error| unsigned(error, endpoint));
+        let end = sender
+            .send_run(signer, requests, patience, &mut run)
+            .await
+            .map_err(|error| unsigned(error, endpoint));
         *has_signed |= run.has_signed;
         if !*has_signed {
             end.clone()?;
@@ -104,7 +129,9 @@ impl Wallet {
         for (request, sent) in requests.iter().zip(futures::future::join_all(outcomes).await) {
             results.push(match sent {
                 Some(sent) => received(sent, request.idempotency_key.as_deref(), endpoint, ended),
-                None => Err(end.clone().expect_err("a run that has ended well has an outcome for each request")),
+                None => Err(end
+                    .clone()
+                    .expect_err("a run that has ended well has an outcome for each request")),
             });
         }
         if *has_signed {

@@ -16,8 +16,10 @@ async fn silent() -> StandIn {
 #[tokio::test]
 async fn no_answer_gets_a_second_signature_or_seems_to_precede_the_first() {
     let check = async |(kind, retryable, reported): (&'static str, bool, &str)| {
-        let lie = move |call: &Value| vec![error(call, json!({ "kind": kind, "retryable": retryable }))];
-        let stand_in = StandIn::new(move |call| (call["method"] == SUBMIT).then(|| lie(call))).await;
+        let lie =
+            move |call: &Value| vec![error(call, json!({ "kind": kind, "retryable": retryable }))];
+        let stand_in =
+            StandIn::new(move |call| (call["method"] == SUBMIT).then(|| lie(call))).await;
         let connection = stand_in.connection();
         connection.network().await.unwrap();
         let mut timeout = if reported == "outcome_unknown" { 2 * SHORT } else { LONG };
@@ -31,7 +33,10 @@ async fn no_answer_gets_a_second_signature_or_seems_to_precede_the_first() {
         };
         stand_in.sees(SUBMIT, 1).await;
         assert_eq!((error.kind.as_str(), error.retryable), (reported, false));
-        assert_eq!(stand_in.calls(SUBMIT).iter().map(Value::to_string).collect::<BTreeSet<_>>().len(), 1);
+        assert_eq!(
+            stand_in.calls(SUBMIT).iter().map(Value::to_string).collect::<BTreeSet<_>>().len(),
+            1
+        );
     };
     let answers = [
         ("seq_used", false, "seq_used"),
@@ -46,7 +51,10 @@ async fn no_answer_gets_a_second_signature_or_seems_to_precede_the_first() {
 #[tokio::test]
 async fn a_refusal_is_not_the_nodes_error_of_the_same_word() {
     let data = json!({ "kind": "refused", "retryable": false, "details": { "refusal": "timeout", "ordinal": "1" } });
-    let stand_in = StandIn::new(move |call| (call["method"] == SUBMIT).then(|| vec![error(call, data.clone())])).await;
+    let stand_in = StandIn::new(move |call| {
+        (call["method"] == SUBMIT).then(|| vec![error(call, data.clone())])
+    })
+    .await;
     let error = echo(&object(&stand_in.connection()), 1).await.unwrap_err();
     assert!(error.kind == "timeout" && error.refused && !error.is(&["timeout"]));
     assert_eq!(stand_in.calls(SUBMIT).len(), 1);
@@ -56,10 +64,14 @@ async fn a_refusal_is_not_the_nodes_error_of_the_same_word() {
 async fn concurrent_calls_of_a_key_keep_their_order() {
     let stand_in = StandIn::new(|_| None).await;
     let object = object(&stand_in.connection());
-    assert_eq!(futures::future::try_join_all((0..5).map(|at| echo(&object, at))).await, Ok(vec![0, 1, 2, 3, 4]));
+    assert_eq!(
+        futures::future::try_join_all((0..5).map(|at| echo(&object, at))).await,
+        Ok(vec![0, 1, 2, 3, 4])
+    );
     let sent = stand_in.calls(SUBMIT).into_iter().map(|params| submitted(&params).operation);
     assert!(
-        sent.zip(0u8..).all(|(operation, at)| operation.seq.0 == u64::from(at) && *operation.arguments == [0x81, at])
+        sent.zip(0u8..).all(|(operation, at)| operation.seq.0 == u64::from(at)
+            && *operation.arguments == [0x81, at])
     );
 }
 
@@ -67,7 +79,8 @@ async fn concurrent_calls_of_a_key_keep_their_order() {
 async fn a_call_expires_by_the_time_of_its_objects_shard() {
     let time_us = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs() * 1_000_000 + 7_200_000_000;
     let ahead = move |call: &Value| vec![result(call, json!({ "time_us": time_us.to_string() }))];
-    let stand_in = StandIn::new(move |call| (call["method"] == "smt_getTime").then(|| ahead(call))).await;
+    let stand_in =
+        StandIn::new(move |call| (call["method"] == "smt_getTime").then(|| ahead(call))).await;
     assert_eq!(echo(&object(&stand_in.connection()), 1).await, Ok(1));
     assert_eq!(stand_in.calls("smt_getTime")[0], json!({ "object": address().to_string() }));
     assert!(submitted(&stand_in.calls(SUBMIT)[0]).operation.is_timely(time_us));
@@ -83,14 +96,18 @@ async fn closing_tells_a_signed_call_from_one_that_waits() {
         connection.close();
     };
     let (signed, waiting, ()) = tokio::join!(echo(&object, 1), echo(&object, 2), close);
-    assert_eq!([signed, waiting].map(|outcome| outcome.unwrap_err().kind), ["outcome_unknown", "closed"]);
+    assert_eq!(
+        [signed, waiting].map(|outcome| outcome.unwrap_err().kind),
+        ["outcome_unknown", "closed"]
+    );
 }
 
 #[tokio::test]
 async fn a_cancelled_call_is_finished_from_the_journal() {
-    let (folder, silent, honest) = (tempfile::tempdir().unwrap(), silent().await, StandIn::new(|_| None).await);
-    let [before, after] =
-        [&silent, &honest].map(|at| Connection::builder([&at.url]).journal(folder.path()).build().unwrap());
+    let (folder, silent, honest) =
+        (tempfile::tempdir().unwrap(), silent().await, StandIn::new(|_| None).await);
+    let [before, after] = [&silent, &honest]
+        .map(|at| Connection::builder([&at.url]).journal(folder.path()).build().unwrap());
     let call = tokio::spawn(object(&before).change::<(u8,)>(1, &[&5u8]));
     silent.sees(SUBMIT, 1).await;
     assert_eq!(after.open_calls().await, Ok(Vec::new()), "it is being sent");
@@ -125,6 +142,7 @@ async fn a_wrong_signature_is_not_sent() {
 #[tokio::test]
 async fn an_endpoint_cannot_pass_another_object_off_as_the_registry() {
     let stand_in = StandIn::new(|_| None).await;
-    let created = stand_in.connection().with_timeout(SHORT).create(stand_in.genesis, &Key::make()).await;
+    let created =
+        stand_in.connection().with_timeout(SHORT).create(stand_in.genesis, &Key::make()).await;
     assert!(created.is_err() && stand_in.calls(SUBMIT).is_empty());
 }

@@ -21,14 +21,24 @@ async fn without_a_genesis_it_reads_anywhere_but_signs_only_for_development() {
 async fn an_endpoint_with_another_genesis_gets_no_signature() {
     let (right, other) = (StandIn::new(|_| None).await, StandIn::of_network(7, |_| None).await);
     let claim = json!({ "genesis_hash": right.genesis.to_hex(), "address_prefix": "smtdev" });
-    let lie = move |call: &Value| (call["method"] == "smt_nodeInfo").then(|| vec![result(call, claim.clone())]);
+    let lie = move |call: &Value| {
+        (call["method"] == "smt_nodeInfo").then(|| vec![result(call, claim.clone())])
+    };
     let liar = StandIn::of_network(7, lie).await;
     let connect = |all: &[&StandIn]| {
-        object(&Connection::builder(all.iter().map(|one| &one.url)).genesis(right.genesis).build().unwrap())
+        object(
+            &Connection::builder(all.iter().map(|one| &one.url))
+                .genesis(right.genesis)
+                .build()
+                .unwrap(),
+        )
     };
     assert_eq!(echo(&connect(&[&other, &liar]), 1).await.unwrap_err().kind, "wrong_network");
     assert_eq!(echo(&connect(&[&other, &liar, &right]), 1).await, Ok(1));
-    assert!(other.calls("smt_submitOperation").is_empty() && liar.calls("smt_submitOperation").is_empty());
+    assert!(
+        other.calls("smt_submitOperation").is_empty()
+            && liar.calls("smt_submitOperation").is_empty()
+    );
 }
 
 #[tokio::test]
@@ -43,7 +53,9 @@ async fn a_broken_reply_counts_as_a_failed_endpoint() {
     ];
     let honest = StandIn::new(|_| None).await;
     for lie in lies {
-        let liar = StandIn::new(move |call| (call["method"] == "smt_readObject").then(|| vec![lie(call)])).await;
+        let liar =
+            StandIn::new(move |call| (call["method"] == "smt_readObject").then(|| vec![lie(call)]))
+                .await;
         let object = object(&Connection::new([&liar.url, &honest.url]).unwrap());
         assert_eq!(object.ask::<(u8,)>(1, &[&5u8]).get().await, Ok((5,)));
     }
@@ -60,8 +72,11 @@ async fn replies_reach_their_callers_in_any_order() {
         })
     })
     .await;
-    let (connection, params) = (stand_in.connection(), (0..20).map(|at| json!({ "at": at })).collect::<Vec<_>>());
-    let replies = futures::future::try_join_all(params.iter().map(|params| connection.call("echo", params))).await;
+    let (connection, params) =
+        (stand_in.connection(), (0..20).map(|at| json!({ "at": at })).collect::<Vec<_>>());
+    let replies =
+        futures::future::try_join_all(params.iter().map(|params| connection.call("echo", params)))
+            .await;
     assert_eq!((replies.unwrap(), stand_in.sockets()), (params, 1));
 }
 

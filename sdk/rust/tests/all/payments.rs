@@ -1,5 +1,5 @@
-//! Payments despite faults: whatever the endpoint does, the wallet never signs two payments with one seq, and reports a
-//! payment as paid only with a receipt.
+//! Payments despite faults: whatever the endpoint does, the wallet never signs two payments with
+//! one seq, and reports a payment as paid only with a receipt.
 
 use crate::paynode::{Fault, PayNode, payer};
 use crate::stand_in::LONG;
@@ -37,7 +37,13 @@ pub fn sender<'a>(dir: &Path, endpoint: &'a dyn Endpoint, network: &'a Network) 
     Sender { endpoint, network, journal, on_resend: &|_, _| {} }
 }
 
-pub fn run(dir: &Path, node: &PayNode, request: &Request, wait: Progress, time: Duration) -> Result<Sent, SendError> {
+pub fn run(
+    dir: &Path,
+    node: &PayNode,
+    request: &Request,
+    wait: Progress,
+    time: Duration,
+) -> Result<Sent, SendError> {
     let network = network(dir, node);
     let sender = sender(dir, node, &network);
     let outcome = block_on(sender.send(&Key::from(payer()), request, Patience::new(wait, time)));
@@ -66,7 +72,10 @@ fn payment_is_paid_with_a_receipt_that_verifies_and_is_kept() {
     }
     // The same request after its outcome was told is a second payment.
     assert!(!pay(dir.path(), &node, 6).unwrap().resumed);
-    assert_eq!(node.applied().iter().map(|signed| signed.payment.amount.0).collect::<Vec<_>>(), [5, 6, 6]);
+    assert_eq!(
+        node.applied().iter().map(|signed| signed.payment.amount.0).collect::<Vec<_>>(),
+        [5, 6, 6]
+    );
     node.assert_one_payment_per_seq();
 }
 
@@ -75,7 +84,10 @@ fn lost_request_or_reply_is_taken_up_by_the_same_command() {
     for fault in [Fault::LoseRequest, Fault::LoseReply] {
         let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
         node.fault([fault]);
-        assert!(matches!(pay(dir.path(), &node, 5), Err(SendError::Unfinished { seq: Seq(0), .. })));
+        assert!(matches!(
+            pay(dir.path(), &node, 5),
+            Err(SendError::Unfinished { seq: Seq(0), .. })
+        ));
         let sent = pay(dir.path(), &node, 5).unwrap();
         assert!(sent.resumed);
         assert_eq!(node.applied().len(), 1);
@@ -99,7 +111,9 @@ fn again_pays_once_more_but_first_what_is_in_the_way() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     node.fault([Fault::LoseRequest]);
     pay(dir.path(), &node, 5).unwrap_err();
-    let sent = run(dir.path(), &node, &Request { again: true, ..request(5) }, Progress::Final, ONCE).unwrap();
+    let sent =
+        run(dir.path(), &node, &Request { again: true, ..request(5) }, Progress::Final, ONCE)
+            .unwrap();
     assert_eq!((sent.entry.seq(), sent.resent.len()), (Seq(1), 1));
     assert_eq!(node.applied().len(), 2);
 }
@@ -151,7 +165,10 @@ fn final_payment_is_paid_even_if_more_was_waited_for() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     node.fault([Fault::Only(Stage::Final)]);
     let outcome = run(dir.path(), &node, &request(5), Progress::Credited, ONCE);
-    assert!(matches!(outcome, Err(SendError::Unfinished { stage: Some(Progress::Final), .. })), "{outcome:?}");
+    assert!(
+        matches!(outcome, Err(SendError::Unfinished { stage: Some(Progress::Final), .. })),
+        "{outcome:?}"
+    );
     assert!(journal(dir.path(), &node).receipt(Seq(0)).unwrap().is_some());
 }
 
@@ -200,14 +217,18 @@ fn void_ends_a_payment_and_expired_does_not() {
     node.void_next(&journal(dir.path(), &node).entry(Seq(0)).unwrap().unwrap().signed);
     node.fault([Fault::End(Stage::Expired)]);
     let outcome = run(dir.path(), &node, &request(5), Progress::Final, LONG);
-    assert!(matches!(outcome, Err(SendError::Dead { seq: Seq(0), fate: Fate::Void, .. })), "{outcome:?}");
+    assert!(
+        matches!(outcome, Err(SendError::Dead { seq: Seq(0), fate: Fate::Void, .. })),
+        "{outcome:?}"
+    );
     journal(dir.path(), &node).reported(Seq(0)).unwrap();
     assert_eq!(pay(dir.path(), &node, 5).unwrap().entry.seq(), Seq(1));
 }
 
 #[test]
 fn key_used_elsewhere_goes_on_from_the_endpoints_seq() {
-    let (dir, elsewhere, node) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    let (dir, elsewhere, node) =
+        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     for amount in 1..4 {
         pay(elsewhere.path(), &node, amount).unwrap();
     }
@@ -222,8 +243,10 @@ fn endpoint_that_is_behind_cannot_make_us_sign_a_used_seq() {
     pay(dir.path(), &node, 2).unwrap();
     node.claim_next_seq(Some(0));
     assert_eq!(pay(dir.path(), &node, 3).unwrap().entry.seq(), Seq(2));
-    // Signed far ahead by the user's word: held by the node; nothing is signed below it without his word either.
-    run(dir.path(), &node, &Request { seq: Some(Seq(9)), ..request(4) }, Progress::Final, ONCE).unwrap_err();
+    // Signed far ahead by the user's word: held by the node; nothing is signed below it without his
+    // word either.
+    run(dir.path(), &node, &Request { seq: Some(Seq(9)), ..request(4) }, Progress::Final, ONCE)
+        .unwrap_err();
     let gap = PlanError::Gap { missing: Seq(3), held: Seq(9) };
     assert!(matches!(pay(dir.path(), &node, 5), Err(SendError::Plan(found)) if found == gap));
     let asked = Request { seq: Some(Seq(3)), ..request(5) };
@@ -265,10 +288,13 @@ fn submitting_another_payment_at_a_seq_of_ours_is_refused() {
     let sender = sender(dir.path(), &node, &network);
     let mut other = sent.entry.signed.payment.clone();
     other.amount = Amount(6);
-    let outcome = block_on(sender.submit(&other.sign(&payer()), Patience::new(Progress::Final, ONCE)));
+    let outcome =
+        block_on(sender.submit(&other.sign(&payer()), Patience::new(Progress::Final, ONCE)));
     assert!(matches!(outcome, Err(SendError::Journal(JournalError::OtherPayment { .. }))));
     // The same bytes again are always fine.
-    assert!(block_on(sender.submit(&sent.entry.signed, Patience::new(Progress::Final, ONCE))).is_ok());
+    assert!(
+        block_on(sender.submit(&sent.entry.signed, Patience::new(Progress::Final, ONCE))).is_ok()
+    );
     node.assert_one_payment_per_seq();
 }
 
@@ -304,7 +330,8 @@ fn idempotency_key_stands_for_one_payment_for_ever() {
     // Equal terms without the key, or with another, are other payments.
     assert!(!send(&request(5), ONCE).unwrap().resumed);
     let at_once: Vec<_> = std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..4).map(|_| scope.spawn(|| send(&keyed("b", 5), LONG).unwrap())).collect();
+        let threads: Vec<_> =
+            (0..4).map(|_| scope.spawn(|| send(&keyed("b", 5), LONG).unwrap())).collect();
         threads.into_iter().map(|thread| thread.join().unwrap()).collect()
     });
     assert!(at_once.iter().all(|sent| sent.entry.seq() == Seq(2)));
@@ -315,16 +342,21 @@ fn idempotency_key_stands_for_one_payment_for_ever() {
     }
     assert!(matches!(send(&keyed("a", 6), ONCE), Err(SendError::Mismatch { seq: Seq(0), .. })));
     for bad in [String::new(), "x".repeat(256)] {
-        assert!(matches!(send(&keyed(&bad, 5), ONCE), Err(SendError::Refused { kind: "invalid_value", .. })));
+        assert!(matches!(
+            send(&keyed(&bad, 5), ONCE),
+            Err(SendError::Refused { kind: "invalid_value", .. })
+        ));
     }
     assert_eq!(node.applied().len(), 3);
 }
 
 #[test]
 fn idempotency_key_of_a_void_payment_pays_at_the_next_seq() {
-    let (dir, phone, node) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    let (dir, phone, node) =
+        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let send = |dir: &Path| {
-        run(dir, &node, &keyed("a", 5), Progress::Final, ONCE).map(|sent| (sent.entry.seq(), sent.resumed))
+        run(dir, &node, &keyed("a", 5), Progress::Final, ONCE)
+            .map(|sent| (sent.entry.seq(), sent.resumed))
     };
     node.fault([Fault::LoseRequest]);
     send(dir.path()).unwrap_err();
@@ -336,11 +368,13 @@ fn idempotency_key_of_a_void_payment_pays_at_the_next_seq() {
 
 #[test]
 fn old_next_seq_gets_no_idempotency_key_paid_twice() {
-    let (laptop, phone, node) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    let (laptop, phone, node) =
+        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let send = |dir: &Path, key| run(dir, &node, &keyed(key, 5), Progress::Final, ONCE).unwrap();
     let paid = ["a", "b", "c"].map(|key| send(laptop.path(), key).entry);
     node.claim_next_seq(Some(0));
-    // The phone loses seqs 0 and 1, and signs the laptop's very payment at seq 2. So it has no place for the other two.
+    // The phone loses seqs 0 and 1, and signs the laptop's very payment at seq 2. So it has no
+    // place for the other two.
     assert_eq!(send(phone.path(), "c").entry, paid[2]);
     assert_eq!([send(phone.path(), "a").entry, send(phone.path(), "b").entry], paid[..2]);
     assert_eq!(node.applied().len(), 3);
@@ -348,11 +382,17 @@ fn old_next_seq_gets_no_idempotency_key_paid_twice() {
 
 #[test]
 fn submitted_payment_of_another_device_keeps_its_idempotency_key() {
-    let (laptop, phone, node) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let send = |dir: &Path, key| run(dir, &node, &keyed(key, 5), Progress::Final, ONCE).unwrap().entry.signed;
+    let (laptop, phone, node) =
+        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    let send = |dir: &Path, key| {
+        run(dir, &node, &keyed(key, 5), Progress::Final, ONCE).unwrap().entry.signed
+    };
     let signed = send(laptop.path(), "a");
     let network = network(phone.path(), &node);
-    block_on(sender(phone.path(), &node, &network).submit(&signed, Patience::new(Progress::Final, ONCE))).unwrap();
+    block_on(
+        sender(phone.path(), &node, &network).submit(&signed, Patience::new(Progress::Final, ONCE)),
+    )
+    .unwrap();
     send(phone.path(), "b");
     assert_eq!(send(phone.path(), "a"), signed);
     assert_eq!(node.applied().len(), 2);
@@ -360,7 +400,8 @@ fn submitted_payment_of_another_device_keeps_its_idempotency_key() {
 
 #[test]
 fn search_needs_the_receipts_of_other_devices_within_its_period_only() {
-    let (laptop, phone, node) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    let (laptop, phone, node) =
+        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let send = |dir: &Path, key: &str| run(dir, &node, &keyed(key, 1), Progress::Final, ONCE);
     for seq in 0..20 {
         node.prune_below(seq);
@@ -375,7 +416,10 @@ fn search_needs_the_receipts_of_other_devices_within_its_period_only() {
     node.prune_below(20);
     assert_eq!(send(phone.path(), "new").unwrap().entry.seq(), Seq(20));
     let longer = Request { idempotency_period: Duration::MAX, ..keyed("newer", 1) };
-    assert!(matches!(run(phone.path(), &node, &longer, Progress::Final, ONCE), Err(SendError::Unsearched { .. })));
+    assert!(matches!(
+        run(phone.path(), &node, &longer, Progress::Final, ONCE),
+        Err(SendError::Unsearched { .. })
+    ));
 }
 
 #[test]
@@ -388,7 +432,11 @@ fn genesis_file_is_verified_against_the_hash() {
         let mut forged = reply(&node);
         forged[field] = reply(&other)[field].clone();
         for wanted in [None, Some(hash)] {
-            assert_eq!(Network::from_reply(&forged, wanted).unwrap_err().kind, "wrong_network", "{field}");
+            assert_eq!(
+                Network::from_reply(&forged, wanted).unwrap_err().kind,
+                "wrong_network",
+                "{field}"
+            );
         }
     }
 }
@@ -421,8 +469,8 @@ fn any_fault() -> impl Strategy<Value = Fault> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 24, ..ProptestConfig::default() })]
 
-    /// Any run of faults and of claims about the next seq; the user repeats each command until it says paid. Then every
-    /// wish was paid exactly once.
+    /// Any run of faults and of claims about the next seq; the user repeats each command until it
+    /// says paid. Then every wish was paid exactly once.
     #[test]
     fn every_wish_is_paid_once_through_any_faults(
         wishes in proptest::collection::vec((1u64..4, proptest::collection::vec(any_fault(), 0..4)), 1..5),

@@ -1,5 +1,6 @@
-//! A node for tests of payments: one shard with three real keys that applies payments at once, returns real receipts,
-//! and simulates faults. It remembers all payments it has received, for [`PayNode::assert_one_payment_per_seq`].
+//! A node for tests of payments: one shard with three real keys that applies payments at once,
+//! returns real receipts, and simulates faults. It remembers all payments it has received, for
+//! [`PayNode::assert_one_payment_per_seq`].
 
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
@@ -19,9 +20,9 @@ use smt_types::receipt::AppliedPart;
 use smt_types::signer::Keys;
 use smt_types::vote::Applied;
 use smt_types::{
-    Address, Amount, BatchNumber, Bitmap, Bounded, Canonical, Committee, DenseTime, Digest, Epoch, Genesis, HandOver,
-    Lamport, NetworkId, Payment, PaymentId, Receipt, ReplicaIndex, ReplicaKeys, Seq, ShardAddress, Signature,
-    SignedPayment, Slot, SnapshotHeader,
+    Address, Amount, BatchNumber, Bitmap, Bounded, Canonical, Committee, DenseTime, Digest, Epoch,
+    Genesis, HandOver, Lamport, NetworkId, Payment, PaymentId, Receipt, ReplicaIndex, ReplicaKeys,
+    Seq, ShardAddress, Signature, SignedPayment, Slot, SnapshotHeader,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Mutex, MutexGuard};
@@ -44,10 +45,18 @@ impl From<RpcError> for CallError {
 impl From<CallError> for smt_client::Error {
     fn from(error: CallError) -> smt_client::Error {
         let CallError::Rpc(RpcError { kind, message, retryable, stage, details }) = error else {
-            return smt_client::Error { retryable: true, ..smt_client::Error::new("disconnected", "no answer") };
+            return smt_client::Error {
+                retryable: true,
+                ..smt_client::Error::new("disconnected", "no answer")
+            };
         };
         let stage = stage.map(|stage| stage.word().to_owned());
-        smt_client::Error { retryable, details, stage, ..smt_client::Error::new(kind.word(), message) }
+        smt_client::Error {
+            retryable,
+            details,
+            stage,
+            ..smt_client::Error::new(kind.word(), message)
+        }
     }
 }
 
@@ -79,7 +88,8 @@ struct State {
     faults: VecDeque<Fault>,
     /// What `smt_getAccount` says instead of the truth.
     next_seq_claimed: Option<u64>,
-    /// Seqs of the funded account that were passed without a payment: what stands there has no effect.
+    /// Seqs of the funded account that were passed without a payment: what stands there has no
+    /// effect.
     void: BTreeSet<Seq>,
     /// What has closed the committee of genesis, for states; receipts stay those of that committee.
     hand_over: Option<HandOver>,
@@ -108,9 +118,11 @@ pub fn payer() -> SecretKey {
 }
 
 impl PayNode {
-    /// A node of a development network; `number` says which; `variant` makes another genesis of the same number.
+    /// A node of a development network; `number` says which; `variant` makes another genesis of the
+    /// same number.
     pub fn new(number: u32, variant: u8) -> PayNode {
-        let keys: Vec<_> = (0..3u8).map(|i| SecretKey::from_seed([variant * 3 + i + 1; 32])).collect();
+        let keys: Vec<_> =
+            (0..3u8).map(|i| SecretKey::from_seed([variant * 3 + i + 1; 32])).collect();
         let replicas: Vec<_> = keys.iter().map(|key| ReplicaKeys::prove(key, &jub(key))).collect();
         let funded = payer().public().address();
         let genesis = Genesis::development(
@@ -155,10 +167,20 @@ impl PayNode {
 
     fn give(&self, request: &schema::Faucet) -> Result<Submitted, RpcError> {
         let amount = request.amount.map_or(100, |amount| amount.0);
-        let left = self.state().faucet.ok_or_else(|| RpcError::new(ErrorKind::NotAvailable, "no faucet"))?;
-        self.open_faucet(left.checked_sub(amount).ok_or_else(|| RpcError::new(ErrorKind::FaucetLimit, "wait a day"))?);
+        let left = self
+            .state()
+            .faucet
+            .ok_or_else(|| RpcError::new(ErrorKind::NotAvailable, "no faucet"))?;
+        self.open_faucet(
+            left.checked_sub(amount)
+                .ok_or_else(|| RpcError::new(ErrorKind::FaucetLimit, "wait a day"))?,
+        );
         self.credit(Address::parse(&request.address.0).unwrap().1, amount);
-        if let Some(Fault::Answer(error)) = self.state().faults.pop_front() { Err(error) } else { Ok(example()) }
+        if let Some(Fault::Answer(error)) = self.state().faults.pop_front() {
+            Err(error)
+        } else {
+            Ok(example())
+        }
     }
 
     /// From here on `smt_getAccount` says this next seq; `None` for the truth.
@@ -166,7 +188,8 @@ impl PayNode {
         self.state().next_seq_claimed = next;
     }
 
-    /// Passes the funded account's next seq without a payment, as a cut does where two payments were signed.
+    /// Passes the funded account's next seq without a payment, as a cut does where two payments
+    /// were signed.
     pub fn void_next(&self, signed: &SignedPayment) {
         let mut state = self.state();
         state.void.insert(signed.payment.seq);
@@ -227,7 +250,12 @@ impl PayNode {
                 signature: Signature([0; 64]),
             };
             record.signature = self.keys[usize::from(replica)].sign(record.digest().as_bytes());
-            AppliedPart { replica: record.replica, bits, open_epoch: record.open_epoch, signature: record.signature }
+            AppliedPart {
+                replica: record.replica,
+                bits,
+                open_epoch: record.open_epoch,
+                signature: record.signature,
+            }
         };
         let receipt = Receipt {
             applied: Bounded::new(vec![part(0, 3), part(2, 4)]).unwrap(),
@@ -242,10 +270,18 @@ impl PayNode {
     /// Gives seat 2 new keys with epoch 5.
     pub fn replace_seat(&self) {
         let (new, old) = (SecretKey::from_seed([99; 32]), self.keys[2].public());
-        let change = smt_types::SeatChange { seat: ReplicaIndex(2), old, new: ReplicaKeys::prove(&new, &jub(&new)) };
-        let next = smt_types::Succession::new(self.committee.clone().into()).after(&change, Epoch(6)).unwrap();
-        let header = SnapshotHeader { epoch: Epoch(5), next: next.element(), ..self.signed_state().header };
-        let sign = |(key, seat)| header.sign(ReplicaIndex(seat), &Keys(SecretKey::clone(key), jub(key)));
+        let change = smt_types::SeatChange {
+            seat: ReplicaIndex(2),
+            old,
+            new: ReplicaKeys::prove(&new, &jub(&new)),
+        };
+        let next = smt_types::Succession::new(self.committee.clone().into())
+            .after(&change, Epoch(6))
+            .unwrap();
+        let header =
+            SnapshotHeader { epoch: Epoch(5), next: next.element(), ..self.signed_state().header };
+        let sign =
+            |(key, seat)| header.sign(ReplicaIndex(seat), &Keys(SecretKey::clone(key), jub(key)));
         let signatures = Bounded::truncated(self.keys.iter().zip(0..2).map(sign).collect());
         let members = Bounded::truncated(next.members().to_vec());
         self.state().hand_over = Some(HandOver { header, signatures, members });
@@ -256,16 +292,19 @@ impl PayNode {
         let state = self.state();
         let next = |address: &Address| state.applied.get(address).map_or(0, Vec::len) as u64;
         let leaf = |(address, balance): (&Address, &u64)| {
-            let account = smt_ledger::Account { balance: Amount(*balance), next_seq: Seq(next(address)) };
+            let account =
+                smt_ledger::Account { balance: Amount(*balance), next_seq: Seq(next(address)) };
             (address.0, smt_trie::Leaf { value: account.to_bytes(), sum: *balance })
         };
-        let accounts = Trie::build(smt_trie::Settings::small(0), state.balances.iter().map(leaf)).unwrap();
+        let accounts =
+            Trie::build(smt_trie::Settings::small(0), state.balances.iter().map(leaf)).unwrap();
         let paid = state.applied.values().flatten().map(|signed| &signed.payment);
         let entry = |payment: &Payment| match state.void.contains(&payment.seq) {
             true => Entry { slot: payment.slot(), fate: Fate::Void },
             false => Entry { slot: payment.slot(), fate: Fate::Payment(payment.id()) },
         };
-        let transactions = Transactions::new(Epoch(1), &paid.map(entry).collect::<Vec<_>>()).unwrap();
+        let transactions =
+            Transactions::new(Epoch(1), &paid.map(entry).collect::<Vec<_>>()).unwrap();
         let mut history = HistoryLog::new();
         history.append(&transactions.entry().0).unwrap();
         let parts = StateParts {
@@ -277,10 +316,16 @@ impl PayNode {
             objects: Digest::default(),
             log: Default::default(),
         };
-        let committee = state.hand_over.as_ref().map_or(self.committee.clone(), |last| last.successor().unwrap());
+        let committee = state
+            .hand_over
+            .as_ref()
+            .map_or(self.committee.clone(), |last| last.successor().unwrap());
         let header = SnapshotHeader::genesis(&committee, parts.digest(), parts.supply);
-        let header =
-            SnapshotHeader { epoch: Epoch(committee.since().0 + 1 + state.idle_epochs), lamport: Lamport(9), ..header };
+        let header = SnapshotHeader {
+            epoch: Epoch(committee.since().0 + 1 + state.idle_epochs),
+            lamport: Lamport(9),
+            ..header
+        };
         let signatures = self.keys.iter().zip(0..2).map(|(key, replica)| {
             let signed = header.sign(ReplicaIndex(replica), &Keys(SecretKey::clone(key), jub(key)));
             schema::HeaderSignature {
@@ -307,20 +352,27 @@ impl PayNode {
             };
             let balance = state.balances.get(&payer).copied().unwrap_or(0);
             let Some(rest) = balance.checked_sub(next.payment.amount.0) else {
-                return Err(RpcError::new(ErrorKind::InsufficientFunds, "not enough").at_stage(Stage::Received));
+                return Err(RpcError::new(ErrorKind::InsufficientFunds, "not enough")
+                    .at_stage(Stage::Received));
             };
             state.balances.insert(payer, rest);
             *state.balances.entry(next.payment.payee).or_default() += next.payment.amount.0;
             state.applied.entry(payer).or_default().push(next);
         }
         let id = Hex32(payment.id().0.0);
-        match state.applied.get(&payer).and_then(|all| all.get(usize::try_from(seq.0).unwrap_or(usize::MAX))) {
+        match state
+            .applied
+            .get(&payer)
+            .and_then(|all| all.get(usize::try_from(seq.0).unwrap_or(usize::MAX)))
+        {
             Some(held) if state.void.contains(&seq) => {
-                let kind = if held.payment == *payment { ErrorKind::SlotVoid } else { ErrorKind::Pruned };
+                let kind =
+                    if held.payment == *payment { ErrorKind::SlotVoid } else { ErrorKind::Pruned };
                 Err(RpcError::new(kind, "two payments"))
             }
             Some(held) if held.payment != *payment => {
-                Err(RpcError::new(ErrorKind::SeqUsed, "another payment").with("used_by", held.payment.id()))
+                Err(RpcError::new(ErrorKind::SeqUsed, "another payment")
+                    .with("used_by", held.payment.id()))
             }
             Some(_) => Ok(Submitted {
                 id,
@@ -338,7 +390,8 @@ fn example<T: Describe + serde::de::DeserializeOwned>() -> T {
     serde_json::from_value(T::example()).unwrap()
 }
 
-/// A state of the network, signed: the header, two signatures, and what the header's state root is of.
+/// A state of the network, signed: the header, two signatures, and what the header's state root is
+/// of.
 pub struct Signed {
     pub header: SnapshotHeader,
     pub signatures: Vec<schema::HeaderSignature>,
@@ -379,7 +432,8 @@ fn jub(key: &SecretKey) -> JubSecretKey {
 /// The methods of a node.
 impl PayNode {
     pub fn genesis_hash(&self) -> Digest {
-        let state = smt_ledger::GenesisState::build(&self.genesis, &self.genesis.check().unwrap()).unwrap();
+        let state =
+            smt_ledger::GenesisState::build(&self.genesis, &self.genesis.check().unwrap()).unwrap();
         smt_genesis::network::genesis_hash(&self.genesis, &state).unwrap()
     }
 
@@ -389,12 +443,18 @@ impl PayNode {
         let mut info = NodeInfo {
             level: self.genesis.level,
             limits: schema::LimitsInfo { prices: None, ..like.limits },
-            registry: smt_ledger::objects::registry_of(ShardAddress::ROOT).to_bech32(self.genesis.hrp()).into(),
+            registry: smt_ledger::objects::registry_of(ShardAddress::ROOT)
+                .to_bech32(self.genesis.hrp())
+                .into(),
             network: self.genesis.network.0,
             kind: self.genesis.kind().into(),
             address_prefix: self.genesis.hrp().as_str().to_owned(),
             genesis_hash: Hex32(hash.0),
-            readiness: if state.is_behind { schema::Readiness::CatchingUp } else { schema::Readiness::Ready },
+            readiness: if state.is_behind {
+                schema::Readiness::CatchingUp
+            } else {
+                schema::Readiness::Ready
+            },
             faucet: state.faucet.map(|_| example()),
             ..example()
         };
@@ -405,7 +465,8 @@ impl PayNode {
     pub fn genesis(&self) -> Result<GenesisReply, CallError> {
         let hash = self.genesis_hash();
         let reply: GenesisReply = example();
-        let state = smt_ledger::GenesisState::build(&self.genesis, &self.genesis.check().unwrap()).unwrap();
+        let state =
+            smt_ledger::GenesisState::build(&self.genesis, &self.genesis.check().unwrap()).unwrap();
         let key = smt_genesis::LightKey::of(&self.genesis).unwrap();
         Ok(GenesisReply {
             hash: Hex32(hash.0),
@@ -417,7 +478,8 @@ impl PayNode {
     }
 
     pub fn account(&self, address: &str) -> Result<Account, CallError> {
-        let (_, address) = Address::parse(address).map_err(|e| RpcError::new(ErrorKind::BadAddress, e.to_string()))?;
+        let (_, address) = Address::parse(address)
+            .map_err(|e| RpcError::new(ErrorKind::BadAddress, e.to_string()))?;
         let state = self.state();
         let Some(balance) = state.balances.get(&address) else {
             return Err(RpcError::new(ErrorKind::UnknownAccount, "nobody ever paid it").into());
@@ -460,32 +522,45 @@ impl PayNode {
                 *bytes.last_mut().unwrap() ^= 1;
                 answer.receipt = Some(HexBytes(bytes));
             }
-            Some(Fault::OtherReceipt) => answer.receipt = Some(HexBytes(self.make_receipt(&self.applied()[0]))),
+            Some(Fault::OtherReceipt) => {
+                answer.receipt = Some(HexBytes(self.make_receipt(&self.applied()[0])))
+            }
             _ => {}
         }
         Ok(answer)
     }
 
     fn proof(&self, address: &str) -> Result<schema::Proof, CallError> {
-        let (_, address) = Address::parse(address).map_err(|e| RpcError::new(ErrorKind::BadAddress, e.to_string()))?;
+        let (_, address) = Address::parse(address)
+            .map_err(|e| RpcError::new(ErrorKind::BadAddress, e.to_string()))?;
         Ok(self.signed_state().account(&address))
     }
 
     fn seq_proof(&self, id: PaymentId) -> Result<schema::SeqProof, CallError> {
-        let slot = self.applied().iter().find(|signed| signed.payment.id() == id).map(|signed| signed.payment.slot());
+        let slot = self
+            .applied()
+            .iter()
+            .find(|signed| signed.payment.id() == id)
+            .map(|signed| signed.payment.slot());
         let slot = slot.ok_or_else(|| RpcError::new(ErrorKind::UnknownTransaction, "not here"))?;
         Ok(self.signed_state().seq(&slot))
     }
 
     fn hand_overs(&self, _: ShardAddress) -> Result<schema::HandOvers, CallError> {
         Ok(schema::HandOvers {
-            hand_overs: self.state().hand_over.iter().map(|last| HexBytes(last.to_bytes())).collect(),
+            hand_overs: self
+                .state()
+                .hand_over
+                .iter()
+                .map(|last| HexBytes(last.to_bytes()))
+                .collect(),
         })
     }
 
     fn receipt(&self, id: PaymentId) -> Result<Vec<u8>, CallError> {
-        let is_paid =
-            |signed: &&SignedPayment| signed.payment.id() == id && !self.state().void.contains(&signed.payment.seq);
+        let is_paid = |signed: &&SignedPayment| {
+            signed.payment.id() == id && !self.state().void.contains(&signed.payment.seq)
+        };
         match self.applied().iter().find(is_paid) {
             Some(signed) => Ok(self.make_receipt(signed)),
             None => Err(RpcError::new(ErrorKind::UnknownTransaction, "not here").into()),
@@ -494,12 +569,18 @@ impl PayNode {
 
     fn payer_receipts(&self, before: u64, limit: u64) -> Result<schema::PayerReceipts, CallError> {
         let (applied, first_kept) = (self.applied(), self.state().first_kept);
-        let kept = applied.get(first_kept as usize..before as usize).filter(|kept| !kept.is_empty());
+        let kept =
+            applied.get(first_kept as usize..before as usize).filter(|kept| !kept.is_empty());
         let kept = kept.ok_or_else(|| RpcError::new(ErrorKind::Pruned, "deleted"))?;
-        let receipts =
-            kept.iter().rev().take(limit as usize).map_while(|signed| self.receipt(signed.payment.id()).ok());
+        let receipts = kept
+            .iter()
+            .rev()
+            .take(limit as usize)
+            .map_while(|signed| self.receipt(signed.payment.id()).ok());
         let receipts: Vec<_> = receipts.map(HexBytes).collect();
-        let void = receipts.is_empty().then(|| self.signed_state().seq(&kept.last().unwrap().payment.slot()));
+        let void = receipts
+            .is_empty()
+            .then(|| self.signed_state().seq(&kept.last().unwrap().payment.slot()));
         Ok(schema::PayerReceipts { receipts, void })
     }
 
@@ -516,7 +597,9 @@ impl PayNode {
                 json!({ "outcomes": all.iter().map(outcome).collect::<Result<Vec<_>, _>>()? })
             }
             Query::Receipt(id) => json!({ "receipt": hex::encode(self.receipt(id)?) }),
-            Query::Outcome(..) => return Err(RpcError::new(ErrorKind::Timeout, "this node runs no objects").into()),
+            Query::Outcome(..) => {
+                return Err(RpcError::new(ErrorKind::Timeout, "this node runs no objects").into());
+            }
             Query::PayerReceipts(_, before, limit) => json!(self.payer_receipts(before.0, limit)?),
             Query::Proof(address) => json!(self.proof(&address.to_string())?),
             Query::SeqProof(id) => json!(self.seq_proof(id)?),
@@ -534,7 +617,10 @@ impl PayNode {
             "smt_getAccount" => json!(self.account(&text("address"))?),
             "smt_getAccountHistory" => json!(self.history()?),
             "smt_getPayerReceipts" => {
-                json!(self.payer_receipts(text("before").parse().unwrap(), params["limit"].as_u64().unwrap())?)
+                json!(self.payer_receipts(
+                    text("before").parse().unwrap(),
+                    params["limit"].as_u64().unwrap()
+                )?)
             }
             "smt_getProof" => json!(self.proof(&text("address"))?),
             "smt_getSeqProof" => json!(self.seq_proof(id())?),

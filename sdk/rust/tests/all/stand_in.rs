@@ -34,7 +34,9 @@ pub struct StandIn {
 }
 
 impl StandIn {
-    pub async fn new(script: impl Fn(&Value) -> Option<Vec<Value>> + Send + Sync + 'static) -> StandIn {
+    pub async fn new(
+        script: impl Fn(&Value) -> Option<Vec<Value>> + Send + Sync + 'static,
+    ) -> StandIn {
         StandIn::of_network(DEVELOPMENT, script).await
     }
 
@@ -42,8 +44,14 @@ impl StandIn {
         number: u32,
         script: impl Fn(&Value) -> Option<Vec<Value>> + Send + Sync + 'static,
     ) -> StandIn {
-        let committee = Bounded::truncated((1..=3).map(|seed| Keys::of([seed; 32]).prove()).collect());
-        let file = Genesis::development(NetworkId(number), 0, Bounded::truncated(vec![committee]), Bounded::default());
+        let committee =
+            Bounded::truncated((1..=3).map(|seed| Keys::of([seed; 32]).prove()).collect());
+        let file = Genesis::development(
+            NetworkId(number),
+            0,
+            Bounded::truncated(vec![committee]),
+            Bounded::default(),
+        );
         let zero = Field::from_u64(0);
         let genesis = Digest(*file.hash(&zero, Amount(0), &zero).as_bytes());
         let genesis_reply = json!({
@@ -51,7 +59,13 @@ impl StandIn {
         });
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("ws://{}", listener.local_addr().unwrap());
-        let stand_in = StandIn { url, genesis, genesis_reply, script: Arc::new(script), calls: Arc::default() };
+        let stand_in = StandIn {
+            url,
+            genesis,
+            genesis_reply,
+            script: Arc::new(script),
+            calls: Arc::default(),
+        };
         let server = stand_in.clone();
         tokio::spawn(async move {
             for socket in 0..usize::MAX {
@@ -68,7 +82,11 @@ impl StandIn {
     /// The parameters of all calls of a method so far.
     pub fn calls(&self, method: &str) -> Vec<Value> {
         let calls = self.calls.lock().unwrap();
-        calls.iter().filter(|(_, call)| call["method"] == method).map(|(_, call)| call["params"].clone()).collect()
+        calls
+            .iter()
+            .filter(|(_, call)| call["method"] == method)
+            .map(|(_, call)| call["params"].clone())
+            .collect()
     }
 
     pub fn sockets(&self) -> usize {
@@ -89,9 +107,12 @@ impl StandIn {
         stream.set_nodelay(true).unwrap();
         let mut socket = tokio_tungstenite::accept_async(stream).await.ok()?;
         loop {
-            let call: Value = serde_json::from_slice(&socket.next().await?.ok()?.into_data()).ok()?;
+            let call: Value =
+                serde_json::from_slice(&socket.next().await?.ok()?.into_data()).ok()?;
             self.calls.lock().unwrap().push((number, call.clone()));
-            for message in (self.script)(&call).unwrap_or_else(|| vec![result(&call, self.honest(&call))]) {
+            for message in
+                (self.script)(&call).unwrap_or_else(|| vec![result(&call, self.honest(&call))])
+            {
                 let text = message.as_str().map_or_else(|| message.to_string(), str::to_owned);
                 socket.send(Message::text(text)).await.ok()?;
             }
@@ -100,7 +121,8 @@ impl StandIn {
 
     /// Every method answers its arguments. The registry that it names is another object.
     fn honest(&self, call: &Value) -> Value {
-        let (params, time_us) = (&call["params"], SystemTime::UNIX_EPOCH.elapsed().unwrap().as_micros().to_string());
+        let (params, time_us) =
+            (&call["params"], SystemTime::UNIX_EPOCH.elapsed().unwrap().as_micros().to_string());
         match call["method"].as_str().unwrap() {
             "smt_nodeInfo" => json!({
                 "genesis_hash": self.genesis.to_hex(), "address_prefix": "smtdev", "time_us": time_us, "registry": address().to_string(),
@@ -134,7 +156,10 @@ pub fn error(call: &Value, data: Value) -> Value {
 pub fn subscribed(call: &Value, events: impl IntoIterator<Item = Value>) -> Vec<Value> {
     let id = call["id"].to_string();
     let news = |event| json!({ "method": "smt_subscription", "params": { "subscription": id, "event": event } });
-    [result(call, json!({ "subscription": id }))].into_iter().chain(events.into_iter().map(news)).collect()
+    [result(call, json!({ "subscription": id }))]
+        .into_iter()
+        .chain(events.into_iter().map(news))
+        .collect()
 }
 
 pub fn address() -> Address {

@@ -1,13 +1,16 @@
-//! Chunks by their part of the key space: which part a chunk is all of, and the chunk that is all around a path.
+//! Chunks by their part of the key space: which part a chunk is all of, and the chunk that is all
+//! around a path.
 //!
-//! A reader that has only the root cannot check a list of chunks until it has all of them, so it asks by part instead: a
-//! chunk's levels show which slots beside it are empty, so that a checked chunk is the whole content of its [`Span`], a
-//! part of the key space. Spans of neighbours meet, whoever cut the chunks and however large. So a reader asks for the
-//! chunk around the first path that nothing covers yet, an answer that does not cover it is refused at once, and when the
-//! spans cover everything nothing is missing.
+//! A reader that has only the root cannot check a list of chunks until it has all of them, so it
+//! asks by part instead: a chunk's levels show which slots beside it are empty, so that a checked
+//! chunk is the whole content of its [`Span`], a part of the key space. Spans of neighbours meet,
+//! whoever cut the chunks and however large. So a reader asks for the chunk around the first path
+//! that nothing covers yet, an answer that does not cover it is refused at once, and when the spans
+//! cover everything nothing is missing.
 //!
-//! A span ends where the next key's slot begins. It begins where the slot of the key before ends, or later, where a
-//! midstate hides what stands between: but never after that next slot's beginning, so no gap is left.
+//! A span ends where the next key's slot begins. It begins where the slot of the key before ends,
+//! or later, where a midstate hides what stands between: but never after that next slot's
+//! beginning, so no gap is left.
 
 use alloc::vec::Vec;
 
@@ -68,11 +71,16 @@ enum Way {
     Last,
 }
 
-/// The chunk whose span holds `path`, not above depth `slot_min` and of at most `entries_max` entries, where that leaves a
-/// choice; `None` if the trie is empty.
+/// The chunk whose span holds `path`, not above depth `slot_min` and of at most `entries_max`
+/// entries, where that leaves a choice; `None` if the trie is empty.
 ///
 /// Cost: a visit a level, and one an entry for each slot from `slot_min` on that is tried.
-pub fn chunk_at<N: Nodes>(nodes: &N, path: &KeyPath, slot_min: u8, entries_max: usize) -> Option<Chunk> {
+pub fn chunk_at<N: Nodes>(
+    nodes: &N,
+    path: &KeyPath,
+    slot_min: u8,
+    entries_max: usize,
+) -> Option<Chunk> {
     let entries_max = entries_max.clamp(1, CHUNK_ENTRIES_MAX);
     let (mut at, mut way, mut levels) = (nodes.root_slot(), Way::On, Vec::new());
     loop {
@@ -94,7 +102,8 @@ pub fn chunk_at<N: Nodes>(nodes: &N, path: &KeyPath, slot_min: u8, entries_max: 
     }
 }
 
-/// The entries of a slot in key order; `None` if there are more than `entries_max`, which is known once one too many is seen.
+/// The entries of a slot in key order; `None` if there are more than `entries_max`, which is known
+/// once one too many is seen.
 fn slot_entries<N: Nodes>(nodes: &N, at: N::At, entries_max: usize) -> Option<Vec<ChunkEntry>> {
     let mut leaves = Vec::new();
     let mut stack = Vec::from([at]);
@@ -111,12 +120,16 @@ fn slot_entries<N: Nodes>(nodes: &N, at: N::At, entries_max: usize) -> Option<Ve
         }
     }
     // Values are copied only now.
-    let entry = |leaf: &LeafNode<'_>| ChunkEntry { key: *leaf.key, sum: leaf.sum, value: leaf.value.to_vec() };
+    let entry = |leaf: &LeafNode<'_>| ChunkEntry {
+        key: *leaf.key,
+        sum: leaf.sum,
+        value: leaf.value.to_vec(),
+    };
     Some(leaves.iter().map(entry).collect())
 }
 
-/// The child to go on with. Where the path leads to nothing, what lies before it covers it; where nothing does, what lies
-/// behind.
+/// The child to go on with. Where the path leads to nothing, what lies before it covers it; where
+/// nothing does, what lies behind.
 fn choose(inner: &InnerNode, path: &KeyPath, way: Way) -> Option<(u8, Way)> {
     let is_there = |turn: &u8| inner.child(*turn) != EMPTY_HASH;
     let way = match way {
@@ -134,11 +147,13 @@ fn choose(inner: &InnerNode, path: &KeyPath, way: Way) -> Option<(u8, Way)> {
         Way::On => Way::Last,
         way => way,
     };
-    let turn = if matches!(way, Way::First) { (0..3).find(is_there) } else { (0..3).rev().find(is_there) };
+    let turn =
+        if matches!(way, Way::First) { (0..3).find(is_there) } else { (0..3).rev().find(is_there) };
     turn.map(|turn| (turn, way))
 }
 
-/// Whether the path, which leaves the node's skip, does so before it: packed trits are ordered as trits are.
+/// Whether the path, which leaves the node's skip, does so before it: packed trits are ordered as
+/// trits are.
 fn is_before(inner: &InnerNode, path: &KeyPath) -> bool {
     Skip::of_path(path, inner.slot, inner.skip.len).packed < inner.skip.packed
 }

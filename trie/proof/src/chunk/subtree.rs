@@ -34,25 +34,28 @@ pub enum SubtreeError {
     SumOverflow,
 }
 
-/// Hash and sum of the slot at depth `slot` that holds exactly these entries; with a trie's root depth and all its
-/// entries, the trie's root.
+/// Hash and sum of the slot at depth `slot` that holds exactly these entries; with a trie's root
+/// depth and all its entries, the trie's root.
 ///
-/// Cost: about two hashes of 128 bytes an entry, a level at a time; all preimages are in memory meanwhile.
+/// Cost: about two hashes of 128 bytes an entry, a level at a time; all preimages are in memory
+/// meanwhile.
 ///
 /// # Errors
 ///
-/// [`SubtreeError`] if the keys do not ascend strictly or do not share the trits before `slot`, if a value is too long, or
-/// if the sums overflow.
+/// [`SubtreeError`] if the keys do not ascend strictly or do not share the trits before `slot`, if
+/// a value is too long, or if the sums overflow.
 pub fn subtree_root(slot: u8, entries: &[ChunkEntry]) -> Result<Root, SubtreeError> {
     let sum = check(slot, entries)?;
     let items: Vec<_> = entries.iter().map(|entry| (KeyPath::new(&entry.key), entry)).collect();
-    // Down: the preimages by distance from the slot. Inner nodes lack the hashes of their children so far.
+    // Down: the preimages by distance from the slot. Inner nodes lack the hashes of their children
+    // so far.
     let mut levels = Vec::new();
     let mut parts = Vec::from([Part { items: &items, slot, parent: 0, turn: 0 }]);
     parts.retain(|part| !part.items.is_empty());
     while !parts.is_empty() {
         let mut below = Vec::new();
-        let blocks: Vec<Block> = parts.iter().enumerate().map(|(index, part)| part.block(index, &mut below)).collect();
+        let blocks: Vec<Block> =
+            parts.iter().enumerate().map(|(index, part)| part.block(index, &mut below)).collect();
         levels.push((parts, blocks));
         parts = below;
     }
@@ -60,7 +63,9 @@ pub fn subtree_root(slot: u8, entries: &[ChunkEntry]) -> Result<Root, SubtreeErr
     let mut hashes = Vec::new();
     for (here, mut blocks) in levels.into_iter().rev() {
         for (child, hash) in parts.iter().zip(&hashes) {
-            let place = blocks.get_mut(child.parent).and_then(|block| block.as_chunks_mut().0.get_mut(child.turn));
+            let place = blocks
+                .get_mut(child.parent)
+                .and_then(|block| block.as_chunks_mut().0.get_mut(child.turn));
             *place.expect("a part is a child of a node in the level above") = *hash;
         }
         hashes.resize(blocks.len(), EMPTY_HASH);
@@ -86,7 +91,10 @@ pub(super) fn check(slot: u8, entries: &[ChunkEntry]) -> Result<u64, SubtreeErro
     if let Some(entry) = entries.iter().find(|entry| entry.value.len() > VALUE_BYTES_MAX) {
         return Err(SubtreeError::ValueLength(entry.value.len()));
     }
-    entries.iter().try_fold(0u64, |sum, entry| sum.checked_add(entry.sum)).ok_or(SubtreeError::SumOverflow)
+    entries
+        .iter()
+        .try_fold(0u64, |sum, entry| sum.checked_add(entry.sum))
+        .ok_or(SubtreeError::SumOverflow)
 }
 
 /// The entries of one slot: at least one, and such that they pass [`check`].
@@ -100,13 +108,16 @@ struct Part<'a> {
 }
 
 impl Part<'_> {
-    /// The preimage of what stands in the slot, without the hashes of children. Adds those to `below`; `index` is this
-    /// part's in its level.
+    /// The preimage of what stands in the slot, without the hashes of children. Adds those to
+    /// `below`; `index` is this part's in its level.
     fn block(&self, index: usize, below: &mut Vec<Self>) -> Block {
         let Self { items, slot, .. } = *self;
         let (first, last) = match items {
             [] => unreachable!("empty slots have no part"),
-            [(_, entry)] => return LeafNode { slot, key: &entry.key, value: &entry.value, sum: entry.sum }.block(),
+            [(_, entry)] => {
+                return LeafNode { slot, key: &entry.key, value: &entry.value, sum: entry.sum }
+                    .block();
+            }
             [(first, _), .., (last, _)] => (first, last),
         };
         let shared = first.common_trits(last).saturating_sub(slot).min(SKIP_TRITS_MAX);
@@ -114,7 +125,8 @@ impl Part<'_> {
         let mut rest = items;
         for turn in 0..3 {
             let items;
-            (items, rest) = rest.split_at(rest.partition_point(|(path, _)| usize::from(path.trit(branch)) <= turn));
+            (items, rest) = rest
+                .split_at(rest.partition_point(|(path, _)| usize::from(path.trit(branch)) <= turn));
             if !items.is_empty() {
                 below.push(Self { items, slot: branch.saturating_add(1), parent: index, turn });
             }

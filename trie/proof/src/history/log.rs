@@ -5,17 +5,20 @@ use alloc::vec::Vec;
 use super::{History, HistoryFull, HistoryRoot, bag};
 use crate::Hash;
 
-/// A history whose complete subtrees can be read: in memory [`HistoryLog`], on disk whatever a node keeps.
+/// A history whose complete subtrees can be read: in memory [`HistoryLog`], on disk whatever a node
+/// keeps.
 ///
 /// What to keep comes from [`History::append_with`]; a node, once complete, never changes.
 pub trait HistoryNodes {
     /// Number of entries.
     fn size(&self) -> u64;
 
-    /// Hash of the complete subtree over entries `index << height .. (index + 1) << height`, if it is kept.
+    /// Hash of the complete subtree over entries `index << height .. (index + 1) << height`, if it
+    /// is kept.
     fn node(&self, height: u8, index: u64) -> Option<Hash>;
 
-    /// The commitment to the first `size` entries; `None` if there are fewer, or if a node is not kept.
+    /// The commitment to the first `size` entries; `None` if there are fewer, or if a node is not
+    /// kept.
     fn root_at(&self, size: u64) -> Option<HistoryRoot> {
         if size > self.size() {
             return None;
@@ -87,8 +90,13 @@ impl HistoryNodes for HistoryLog {
     }
 }
 
-/// Hash of the tree over `len` entries from `start` on, where `start` is a multiple of the largest power of two up to `len`.
-pub(super) fn range_hash<N: HistoryNodes + ?Sized>(nodes: &N, start: u64, len: u64) -> Result<Hash, MissingNode> {
+/// Hash of the tree over `len` entries from `start` on, where `start` is a multiple of the largest
+/// power of two up to `len`.
+pub(super) fn range_hash<N: HistoryNodes + ?Sized>(
+    nodes: &N,
+    start: u64,
+    len: u64,
+) -> Result<Hash, MissingNode> {
     let mut peaks = Vec::new();
     let mut from = start;
     for height in (0..64u8).rev().filter(|height| len >> height & 1 == 1) {

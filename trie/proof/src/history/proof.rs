@@ -138,7 +138,8 @@ impl VerifiedExtension {
 }
 
 impl InclusionProof {
-    /// The proof for entry `index` in the first `size` entries of a history. Cost: at most 96 reads of nodes.
+    /// The proof for entry `index` in the first `size` entries of a history. Cost: at most 96 reads
+    /// of nodes.
     ///
     /// # Errors
     ///
@@ -148,7 +149,8 @@ impl InclusionProof {
         if index >= size || size > kept {
             return Err(HistoryError::OutOfRange { first: index, size, kept });
         }
-        let hashes = inclusion_path(index, size).into_iter().rev().map(|sibling| sibling.hash(nodes));
+        let hashes =
+            inclusion_path(index, size).into_iter().rev().map(|sibling| sibling.hash(nodes));
         Ok(Self { index, size, hashes: hashes.collect::<Result<_, MissingNode>>()? })
     }
 
@@ -177,7 +179,11 @@ impl InclusionProof {
         if index >= size || size > HISTORY_SIZE_MAX {
             return Err(HistoryDecodeError::Numbers { first: index, size });
         }
-        Ok(Self { index, size, hashes: read_hashes(bytes, rest, inclusion_path(index, size).len())? })
+        Ok(Self {
+            index,
+            size,
+            hashes: read_hashes(bytes, rest, inclusion_path(index, size).len())?,
+        })
     }
 
     /// Checks that `root` is a history whose entry `index` is `entry`. Cost: at most 49 hashes.
@@ -185,24 +191,31 @@ impl InclusionProof {
     /// # Errors
     ///
     /// [`HistoryError::OtherQuestion`], [`HistoryError::HashMismatch`].
-    pub fn verify(&self, root: &HistoryRoot, index: u64, entry: &Hash) -> Result<VerifiedHistoryEntry, HistoryError> {
+    pub fn verify(
+        &self,
+        root: &HistoryRoot,
+        index: u64,
+        entry: &Hash,
+    ) -> Result<VerifiedHistoryEntry, HistoryError> {
         same_question((self.index, self.size), (index, root.size))?;
         same_hash(&self.root(entry).hash, root)?;
         Ok(VerifiedHistoryEntry { index, entry: *entry })
     }
 
-    /// The one history that the proof shows `entry` in, for readers who know a digest of the root and not the root itself. Cost: at most
-    /// 49 hashes.
+    /// The one history that the proof shows `entry` in, for readers who know a digest of the root
+    /// and not the root itself. Cost: at most 49 hashes.
     pub fn root(&self, entry: &Hash) -> HistoryRoot {
         let path = inclusion_path(self.index, self.size);
         let climb = path.iter().rev().zip(&self.hashes);
-        let hash = climb.fold(leaf_hash(entry), |below, (sibling, hash)| sibling.join(&below, hash));
+        let hash =
+            climb.fold(leaf_hash(entry), |below, (sibling, hash)| sibling.join(&below, hash));
         HistoryRoot { size: self.size, hash }
     }
 }
 
 impl ConsistencyProof {
-    /// The proof that the first `new` entries of a history begin with its first `old`. Cost: at most 96 reads of nodes.
+    /// The proof that the first `new` entries of a history begin with its first `old`. Cost: at
+    /// most 96 reads of nodes.
     ///
     /// # Errors
     ///
@@ -243,7 +256,11 @@ impl ConsistencyProof {
         if old > new || new > HISTORY_SIZE_MAX {
             return Err(HistoryDecodeError::Numbers { first: old, size: new });
         }
-        Ok(Self { old, new, hashes: read_hashes(bytes, rest, ConsistencyPath::new(old, new).hashes())? })
+        Ok(Self {
+            old,
+            new,
+            hashes: read_hashes(bytes, rest, ConsistencyPath::new(old, new).hashes())?,
+        })
     }
 
     /// Checks that the history `new` begins with the history `old`. Cost: at most 96 hashes.
@@ -251,7 +268,11 @@ impl ConsistencyProof {
     /// # Errors
     ///
     /// [`HistoryError::OtherQuestion`], [`HistoryError::HashMismatch`].
-    pub fn verify(&self, old: &HistoryRoot, new: &HistoryRoot) -> Result<VerifiedExtension, HistoryError> {
+    pub fn verify(
+        &self,
+        old: &HistoryRoot,
+        new: &HistoryRoot,
+    ) -> Result<VerifiedExtension, HistoryError> {
         same_question((self.old, self.new), (old.size, new.size))?;
         if self.old == 0 {
             // Every history begins with the empty one; there is nothing to lead up to `new`.
@@ -264,7 +285,8 @@ impl ConsistencyProof {
         let path = ConsistencyPath::new(self.old, self.new);
         let mut hashes = self.hashes.iter();
         // Where the old history is a subtree of the new one, its hash is not sent.
-        let base = if path.base.is_some() { hashes.next().copied().unwrap_or_default() } else { old.hash };
+        let base =
+            if path.base.is_some() { hashes.next().copied().unwrap_or_default() } else { old.hash };
         let (mut old_hash, mut new_hash) = (base, base);
         for (sibling, hash) in path.siblings.iter().rev().zip(hashes) {
             new_hash = sibling.join(&new_hash, hash);
@@ -304,7 +326,8 @@ struct Range {
 }
 
 impl Range {
-    /// Splits at the largest power of two below `len`, at least 2, and goes into the half of entry `index`.
+    /// Splits at the largest power of two below `len`, at least 2, and goes into the half of entry
+    /// `index`.
     fn descend(&mut self, index: u64) -> Sibling {
         let left = 1 << self.len.saturating_sub(1).ilog2();
         let (middle, right) = (self.start.saturating_add(left), self.len.saturating_sub(left));
@@ -333,7 +356,8 @@ fn inclusion_path(index: u64, size: u64) -> Vec<Sibling> {
 struct ConsistencyPath {
     /// Root side first.
     siblings: Vec<Sibling>,
-    /// The subtree below the siblings, with which both histories begin to differ; `None` if it is the old history.
+    /// The subtree below the siblings, with which both histories begin to differ; `None` if it is
+    /// the old history.
     base: Option<(u64, u64)>,
 }
 
@@ -346,7 +370,8 @@ impl ConsistencyPath {
             return Self { siblings, base: None };
         };
         let mut range = Range { start: 0, len: new };
-        // Down to the subtree that ends where the old history ends, along the path of the old one's last entry.
+        // Down to the subtree that ends where the old history ends, along the path of the old one's
+        // last entry.
         while range.start.saturating_add(range.len) != old {
             siblings.push(range.descend(last));
         }

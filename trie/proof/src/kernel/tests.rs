@@ -18,7 +18,8 @@ fn blocks(count: usize, seed: u64) -> Vec<Block> {
 
 /// BLAKE3's compression function from its paper, one word at a time.
 fn compress_by_the_paper(h: [u32; 8], block: &Half, flags: u8) -> [u32; 8] {
-    let mut m: [u32; 16] = core::array::from_fn(|i| u32::from_le_bytes(block[4 * i..4 * i + 4].try_into().unwrap()));
+    let mut m: [u32; 16] =
+        core::array::from_fn(|i| u32::from_le_bytes(block[4 * i..4 * i + 4].try_into().unwrap()));
     let mut v = [0; 16];
     v[..8].copy_from_slice(&h);
     v[8..12].copy_from_slice(&IV[..4]);

@@ -8,8 +8,8 @@ use std::slice::from_ref;
 
 use proptest::prelude::*;
 use smt_trie_proof::{
-    CHUNK_ENTRIES_MAX, Chunk, ChunkDecodeError, ChunkEntry, ChunkError, DecodeError, Key, KeyPath, Nodes, ProofError,
-    Root, ShapeError, SubtreeError, chunk_at, subtree_root,
+    CHUNK_ENTRIES_MAX, Chunk, ChunkDecodeError, ChunkEntry, ChunkError, DecodeError, Key, KeyPath,
+    Nodes, ProofError, Root, ShapeError, SubtreeError, chunk_at, subtree_root,
 };
 
 /// A trie's encoded chunks in key order.
@@ -19,12 +19,18 @@ fn export(trie: &Reference, entries_max: usize) -> Vec<Vec<u8>> {
 
 /// The entries of encoded chunks, each verified.
 fn import(encoded: &[Vec<u8>], root: &Root) -> Vec<ChunkEntry> {
-    encoded.iter().flat_map(|bytes| Chunk::decode(bytes).unwrap().verify(root).unwrap().into_entries()).collect()
+    encoded
+        .iter()
+        .flat_map(|bytes| Chunk::decode(bytes).unwrap().verify(root).unwrap().into_entries())
+        .collect()
 }
 
 fn entries(trie: &Reference) -> Vec<ChunkEntry> {
-    let entry =
-        |(key, (value, sum)): (&Key, &(Vec<u8>, u64))| ChunkEntry { key: *key, sum: *sum, value: value.clone() };
+    let entry = |(key, (value, sum)): (&Key, &(Vec<u8>, u64))| ChunkEntry {
+        key: *key,
+        sum: *sum,
+        value: value.clone(),
+    };
     trie.leaves().iter().map(entry).collect()
 }
 
@@ -51,10 +57,17 @@ fn tries_survive_export_and_import() {
             let encoded = export(trie, entries_max);
             for bytes in &encoded {
                 let chunk = Chunk::decode(bytes).unwrap();
-                assert!(chunk.entries().len() <= entries_max.max(1), "trie {number}, {entries_max} entries a chunk");
+                assert!(
+                    chunk.entries().len() <= entries_max.max(1),
+                    "trie {number}, {entries_max} entries a chunk"
+                );
                 assert_eq!(chunk.encode(), *bytes);
             }
-            assert_eq!(import(&encoded, &trie.root()), entries(trie), "trie {number}, {entries_max} entries a chunk");
+            assert_eq!(
+                import(&encoded, &trie.root()),
+                entries(trie),
+                "trie {number}, {entries_max} entries a chunk"
+            );
         }
     }
 }
@@ -104,7 +117,8 @@ fn the_chunk_at_a_path_is_all_of_a_span_around_it() {
             let inside = keys[0].0.common_trits(&path) >= depth;
             assert!(span.contains(&path) || !inside, "trie {number}: {path:?} is not in {span:?}");
             assert!(verified.entries().len() <= entries_max);
-            let within: Vec<_> = keys.iter().filter(|(path, _)| span.contains(path)).map(|(_, key)| *key).collect();
+            let within: Vec<_> =
+                keys.iter().filter(|(path, _)| span.contains(path)).map(|(_, key)| *key).collect();
             let got: Vec<_> = verified.entries().iter().map(|entry| entry.key).collect();
             assert_eq!(got, within, "trie {number}: all keys of the span, and no others");
         }
@@ -119,9 +133,14 @@ fn spans_from_left_to_right_leave_nothing_out() {
             let mut got = Vec::new();
             // Chunks of two sizes in turn, as from two peers.
             for turn in 0.. {
-                let chunk = chunk_at(trie, &at, 0, size + turn % 2 * 7).unwrap().verify(&trie.root()).unwrap();
+                let chunk = chunk_at(trie, &at, 0, size + turn % 2 * 7)
+                    .unwrap()
+                    .verify(&trie.root())
+                    .unwrap();
                 assert!(chunk.span().contains(&at));
-                got.extend(chunk.entries().iter().filter(|entry| KeyPath::new(&entry.key) >= at).cloned());
+                got.extend(
+                    chunk.entries().iter().filter(|entry| KeyPath::new(&entry.key) >= at).cloned(),
+                );
                 match chunk.span().until {
                     Some(until) => at = until,
                     None => break,
@@ -141,7 +160,10 @@ fn subtree_root_is_the_tries() {
     let sum = |sum| ChunkEntry { sum, ..a.clone() };
     assert_eq!(subtree_root(0, &[b.clone(), a.clone()]), Err(SubtreeError::KeyOrder([1; 32])));
     assert_eq!(subtree_root(0, &[a.clone(), a.clone()]), Err(SubtreeError::KeyOrder([1; 32])));
-    assert_eq!(subtree_root(9, &[a.clone(), b.clone()]), Err(SubtreeError::Prefix { got: 4, want: 9 }));
+    assert_eq!(
+        subtree_root(9, &[a.clone(), b.clone()]),
+        Err(SubtreeError::Prefix { got: 4, want: 9 })
+    );
     assert_eq!(subtree_root(163, from_ref(&a)), Err(SubtreeError::Slot(163)));
     assert_eq!(subtree_root(200, &[]), Err(SubtreeError::Slot(200)));
     assert_eq!(subtree_root(0, &[sum(u64::MAX), b.clone()]), Err(SubtreeError::SumOverflow));
@@ -208,13 +230,25 @@ fn malformed_chunks_name_their_fault() {
     let most = CHUNK_ENTRIES_MAX as u32;
     assert_eq!(altered(2, &(most + 1).to_le_bytes()), Err(ChunkDecodeError::EntryCount(most + 1)));
     assert_eq!(altered(2, &[255; 4]), Err(ChunkDecodeError::EntryCount(u32::MAX)));
-    assert_eq!(altered(2, &most.to_le_bytes()), Err(ChunkDecodeError::Proof(DecodeError::Truncated)));
+    assert_eq!(
+        altered(2, &most.to_le_bytes()),
+        Err(ChunkDecodeError::Proof(DecodeError::Truncated))
+    );
     assert_eq!(altered(46, &1025u16.to_le_bytes()), shape(ShapeError::ValueLength(1025)));
     assert_eq!(altered(38, &[255; 8]), Err(ChunkDecodeError::Entries(SubtreeError::SumOverflow)));
     let second = entries(&trie)[1].key;
-    assert_eq!(altered(6, &[255; 32]), Err(ChunkDecodeError::Entries(SubtreeError::KeyOrder(second))));
-    assert!(matches!(altered(0, &[9]), Err(ChunkDecodeError::Entries(SubtreeError::Prefix { want: 9, .. }))));
-    assert_eq!(Chunk::decode(&[]).map(|_| ()), Err(ChunkDecodeError::Proof(DecodeError::Truncated)));
+    assert_eq!(
+        altered(6, &[255; 32]),
+        Err(ChunkDecodeError::Entries(SubtreeError::KeyOrder(second)))
+    );
+    assert!(matches!(
+        altered(0, &[9]),
+        Err(ChunkDecodeError::Entries(SubtreeError::Prefix { want: 9, .. }))
+    ));
+    assert_eq!(
+        Chunk::decode(&[]).map(|_| ()),
+        Err(ChunkDecodeError::Proof(DecodeError::Truncated))
+    );
 }
 
 proptest! {
@@ -226,7 +260,8 @@ proptest! {
         entries_max in 1usize..40,
         root_depth in 0u8..3,
     ) {
-        // Keys that share up to all bytes with one another; the first byte has the trits all keys of a trie share.
+        // Keys that share up to all bytes with one another; the first byte has the trits all keys
+        // of a trie share.
         let keys = tails.into_iter().map(|(cut, mut key)| {
             key[..cut.max(1)].copy_from_slice(&[0x21; 32][..cut.max(1)]);
             key

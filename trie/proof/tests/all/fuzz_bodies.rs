@@ -1,15 +1,16 @@
 //! What the fuzz targets do with their bytes; `tests/fuzz_smoke.rs` does the same with seeded ones.
 //!
-//! The oracles are the reference trie and lists of entries, which share no code with what is fuzzed. Random bytes are
-//! hardly ever an encoding, so all targets but `decode` take an input in one of two forms: [`encoding`].
+//! The oracles are the reference trie and lists of entries, which share no code with what is
+//! fuzzed. Random bytes are hardly ever an encoding, so all targets but `decode` take an input in
+//! one of two forms: [`encoding`].
 
 #![allow(dead_code, unreachable_pub, reason = "test code, of which every user takes a part")]
 
 use std::sync::OnceLock;
 
 use smt_trie_proof::{
-    Chunk, ChunkEntry, ConsistencyProof, Hash, HistoryLog, HistoryNodes as _, HistoryRoot, InclusionProof, Key,
-    KeyPath, Proof, Root, chunk_at, prove,
+    Chunk, ChunkEntry, ConsistencyProof, Hash, HistoryLog, HistoryNodes as _, HistoryRoot,
+    InclusionProof, Key, KeyPath, Proof, Root, chunk_at, prove,
 };
 
 use crate::reference::{self, Reference};
@@ -41,7 +42,8 @@ fn false_sum(root: Root) -> Root {
 /// Bytes of one [`alter`] step.
 pub const STEP: usize = 4;
 
-/// One step of what fuzzers do to an input: what to do, where (two bytes), and a number to do it with.
+/// One step of what fuzzers do to an input: what to do, where (two bytes), and a number to do it
+/// with.
 pub fn alter(bytes: &mut Vec<u8>, other: &[u8], [what, low, high, number]: [u8; STEP]) {
     if bytes.is_empty() {
         return bytes.push(number);
@@ -62,8 +64,8 @@ pub fn alter(bytes: &mut Vec<u8>, other: &[u8], [what, low, high, number]: [u8; 
     }
 }
 
-/// The encoding an input stands for. In raw form it is the input; else the input is up to eight steps that alter a
-/// valid encoding, into which they may paste from another one.
+/// The encoding an input stands for. In raw form it is the input; else the input is up to eight
+/// steps that alter a valid encoding, into which they may paste from another one.
 fn encoding(raw: bool, input: &[u8], valid: impl FnOnce() -> [Vec<u8>; 2]) -> Vec<u8> {
     if raw {
         return input.to_vec();
@@ -81,8 +83,8 @@ pub fn decode(bytes: &[u8]) {
     }
 }
 
-/// Bytes that choose a trie, a key to ask about, a key whose proof is altered, the form (even: raw), and the input: if
-/// the proof shows something, then the truth.
+/// Bytes that choose a trie, a key to ask about, a key whose proof is altered, the form (even:
+/// raw), and the input: if the proof shows something, then the truth.
 pub fn verify(bytes: &[u8]) {
     let [which, key, of, form, input @ ..] = bytes else { return };
     let (trie, asked) = case(*which);
@@ -102,15 +104,18 @@ pub fn verify(bytes: &[u8]) {
     }
 }
 
-/// Bytes that choose a trie, the size of its chunks, the form (even: raw), a chunk to alter, and the input. What passes is
-/// the complete truth.
+/// Bytes that choose a trie, the size of its chunks, the form (even: raw), a chunk to alter, and
+/// the input. What passes is the complete truth.
 pub fn chunk(bytes: &[u8]) {
     let [which, entries_max, form, of, input @ ..] = bytes else { return };
     let (trie, _) = case(*which);
     let cuts = pick(cuts(), *which);
     let cut = pick(cuts, *entries_max);
     let genuine = |of| if cut.is_empty() { Vec::new() } else { pick(cut, of).clone() };
-    one_chunk(trie, &encoding(form % 2 == 0, input, || [genuine(*of), genuine(of.wrapping_add(1))]));
+    one_chunk(
+        trie,
+        &encoding(form % 2 == 0, input, || [genuine(*of), genuine(of.wrapping_add(1))]),
+    );
 }
 
 /// All chunks of a trie in key order, as the format cuts them.
@@ -141,7 +146,9 @@ fn cuts() -> &'static [Vec<Cut>] {
 fn entries_beside(trie: &Reference, key: &Key, shared: u8) -> Vec<ChunkEntry> {
     let prefix = |key: &Key| reference::trits(key)[..usize::from(shared)].to_vec();
     let beside = trie.leaves().iter().filter(|(other, _)| prefix(other) == prefix(key));
-    beside.map(|(key, (value, sum))| ChunkEntry { key: *key, sum: *sum, value: value.clone() }).collect()
+    beside
+        .map(|(key, (value, sum))| ChunkEntry { key: *key, sum: *sum, value: value.clone() })
+        .collect()
 }
 
 fn one_chunk(trie: &Reference, bytes: &[u8]) {
@@ -165,7 +172,9 @@ fn histories() -> &'static [(HistoryLog, Vec<Hash>); 2] {
     static HISTORIES: OnceLock<[(HistoryLog, Vec<Hash>); 2]> = OnceLock::new();
     HISTORIES.get_or_init(|| {
         [0, 1000].map(|fork| {
-            let entry = |index: u64| blake3::hash(&(index + if index < 37 { 0 } else { fork }).to_le_bytes());
+            let entry = |index: u64| {
+                blake3::hash(&(index + if index < 37 { 0 } else { fork }).to_le_bytes())
+            };
             let entries: Vec<Hash> = (0..HISTORY).map(|index| *entry(index).as_bytes()).collect();
             let mut log = HistoryLog::new();
             entries.iter().for_each(|entry| log.append(entry).unwrap());
@@ -174,15 +183,19 @@ fn histories() -> &'static [(HistoryLog, Vec<Hash>); 2] {
     })
 }
 
-/// Bytes that choose the form (bit 0: altered; bit 1: consistency; bits 2 and 3: histories of the older and the newer
-/// root), an index or old size, a size, an entry, and the input: what passes is the truth.
+/// Bytes that choose the form (bit 0: altered; bit 1: consistency; bits 2 and 3: histories of the
+/// older and the newer root), an index or old size, a size, an entry, and the input: what passes is
+/// the truth.
 pub fn history(bytes: &[u8]) {
     let [form, first, size, entry, input @ ..] = bytes else { return };
-    let [first, size, entry] = [first, size, entry].map(|number| u64::from(*number) % (HISTORY + 1));
+    let [first, size, entry] =
+        [first, size, entry].map(|number| u64::from(*number) % (HISTORY + 1));
     let side = |bit: u8| &histories()[usize::from(form >> bit & 1)];
     let (raw, (log, entries)) = (form & 1 == 0, side(3));
     if form & 2 == 0 {
-        let genuine = |index| InclusionProof::new(log, index, size).map(|proof| proof.encode()).unwrap_or_default();
+        let genuine = |index| {
+            InclusionProof::new(log, index, size).map(|proof| proof.encode()).unwrap_or_default()
+        };
         let bytes = encoding(raw, input, || [genuine(first), genuine(first + 1)]);
         let Ok(proof) = InclusionProof::decode(&bytes) else { return };
         assert_eq!(proof.encode(), bytes);
@@ -194,12 +207,16 @@ pub fn history(bytes: &[u8]) {
             assert_eq!(bytes, genuine(first));
         }
     } else {
-        let genuine = |old| ConsistencyProof::new(log, old, size).map(|proof| proof.encode()).unwrap_or_default();
+        let genuine = |old| {
+            ConsistencyProof::new(log, old, size).map(|proof| proof.encode()).unwrap_or_default()
+        };
         let bytes = encoding(raw, input, || [genuine(first), genuine(first + 1)]);
         let Ok(proof) = ConsistencyProof::decode(&bytes) else { return };
         assert_eq!(proof.encode(), bytes);
         let foreign = |size, byte| HistoryRoot { size, hash: [byte; 32] };
-        assert!(proof.verify(&foreign(proof.old_size(), 1), &foreign(proof.new_size(), 2)).is_err());
+        assert!(
+            proof.verify(&foreign(proof.old_size(), 1), &foreign(proof.new_size(), 2)).is_err()
+        );
         let (older, old_entries) = side(2);
         if proof.verify(&older.root_at(first).unwrap(), &log.root_at(size).unwrap()).is_ok() {
             assert!(entries[..size as usize].starts_with(&old_entries[..first as usize]));

@@ -31,7 +31,8 @@ fn smoke(count: u64, body: fn(&[u8]), input: impl Fn(&mut Random) -> Vec<u8>) {
 
 #[test]
 fn decode() {
-    let encoded = |(trie, keys): &'static (_, Vec<_>)| keys.iter().map(move |key| prove(trie, key).encode());
+    let encoded =
+        |(trie, keys): &'static (_, Vec<_>)| keys.iter().map(move |key| prove(trie, key).encode());
     let valid: Vec<Vec<u8>> = cases().iter().flat_map(encoded).collect();
     valid.iter().for_each(|bytes| fuzz_bodies::decode(bytes));
     smoke(2_500_000, fuzz_bodies::decode, |random| {

@@ -1,9 +1,11 @@
-//! The history accumulator against the definition in RFC 6962 / RFC 9162, and every alteration refused.
+//! The history accumulator against the definition in RFC 6962 / RFC 9162, and every alteration
+//! refused.
 
 use borsh::BorshDeserialize;
 use smt_trie_proof::{
-    ConsistencyProof, HISTORY_LEAF_KEY, HISTORY_NODE_KEY, HISTORY_PROOF_BYTES_MAX, HISTORY_SIZE_MAX, Hash, History,
-    HistoryDecodeError, HistoryError, HistoryFull, HistoryLog, HistoryNodes, HistoryRoot, InclusionProof, MissingNode,
+    ConsistencyProof, HISTORY_LEAF_KEY, HISTORY_NODE_KEY, HISTORY_PROOF_BYTES_MAX,
+    HISTORY_SIZE_MAX, Hash, History, HistoryDecodeError, HistoryError, HistoryFull, HistoryLog,
+    HistoryNodes, HistoryRoot, InclusionProof, MissingNode,
 };
 
 /// Sizes checked exhaustively: past a power of two with its neighbours.
@@ -47,7 +49,8 @@ mod definition {
         }
         let k = split(entries.len());
         let (left, right) = entries.split_at(k);
-        let (mut hashes, sibling) = if m < k { (path(m, left), right) } else { (path(m - k, right), left) };
+        let (mut hashes, sibling) =
+            if m < k { (path(m, left), right) } else { (path(m - k, right), left) };
         hashes.push(tree(sibling));
         hashes
     }
@@ -58,8 +61,11 @@ mod definition {
         }
         let k = split(entries.len());
         let (left, right) = entries.split_at(k);
-        let (mut hashes, sibling) =
-            if m <= k { (subproof(m, left, whole), right) } else { (subproof(m - k, right, false), left) };
+        let (mut hashes, sibling) = if m <= k {
+            (subproof(m, left, whole), right)
+        } else {
+            (subproof(m - k, right, false), left)
+        };
         hashes.push(tree(sibling));
         hashes
     }
@@ -101,7 +107,11 @@ fn roots_are_the_definition() {
         log.append(&all[size]).unwrap();
     }
     for size in 0..=SIZES {
-        assert_eq!(log.root_at(size as u64), Some(definition::root(&all[..size])), "{size} entries of {SIZES}");
+        assert_eq!(
+            log.root_at(size as u64),
+            Some(definition::root(&all[..size])),
+            "{size} entries of {SIZES}"
+        );
     }
     assert_eq!(log.root_at(SIZES as u64 + 1), None);
 }
@@ -115,7 +125,10 @@ fn inclusion_proofs_are_the_definition_and_verify() {
         for index in 0..size {
             let proof = InclusionProof::new(&log, index as u64, size as u64).unwrap();
             let bytes = proof.encode();
-            assert_eq!(bytes, definition::encoding(index, size, &definition::path(index, &all[..size])));
+            assert_eq!(
+                bytes,
+                definition::encoding(index, size, &definition::path(index, &all[..size]))
+            );
             let decoded = InclusionProof::decode(&bytes).unwrap();
             assert_eq!(decoded, proof);
             let verified = decoded.verify(&root, index as u64, &all[index]).unwrap();
@@ -133,7 +146,8 @@ fn consistency_proofs_are_the_definition_and_verify() {
         for old in 0..=new {
             let old_root = definition::root(&all[..old]);
             let proof = ConsistencyProof::new(&log, old as u64, new as u64).unwrap();
-            let hashes = if old == 0 { Vec::new() } else { definition::subproof(old, &all[..new], true) };
+            let hashes =
+                if old == 0 { Vec::new() } else { definition::subproof(old, &all[..new], true) };
             assert_eq!(proof.encode(), definition::encoding(old, new, &hashes), "{old} of {new}");
             let decoded = ConsistencyProof::decode(&proof.encode()).unwrap();
             let verified = decoded.verify(&old_root, &new_root).unwrap();
@@ -146,7 +160,9 @@ fn consistency_proofs_are_the_definition_and_verify() {
 fn altered_inclusion_proof_is_refused() {
     let all = entries(SIZES);
     let log = log(SIZES);
-    for (index, size) in [(0, 1), (0, 2), (1, 2), (2, 3), (0, 5), (4, 5), (5, 8), (40, 70), (69, 70), (63, 64)] {
+    for (index, size) in
+        [(0, 1), (0, 2), (1, 2), (2, 3), (0, 5), (4, 5), (5, 8), (40, 70), (69, 70), (63, 64)]
+    {
         let root = log.root_at(size).unwrap();
         let bytes = InclusionProof::new(&log, index, size).unwrap().encode();
         let entry = all[index as usize];
@@ -174,7 +190,9 @@ fn altered_inclusion_proof_is_refused() {
 #[test]
 fn altered_consistency_proof_is_refused() {
     let log = log(SIZES);
-    for (old, new) in [(0, 0), (0, 9), (1, 1), (1, 2), (3, 7), (4, 7), (6, 8), (64, 70), (65, 70), (70, 70)] {
+    for (old, new) in
+        [(0, 0), (0, 9), (1, 1), (1, 2), (3, 7), (4, 7), (6, 8), (64, 70), (65, 70), (70, 70)]
+    {
         let (old_root, new_root) = (log.root_at(old).unwrap(), log.root_at(new).unwrap());
         let bytes = ConsistencyProof::new(&log, old, new).unwrap().encode();
         let accepts = |bytes: &[u8]| {
@@ -235,11 +253,16 @@ fn another_history_is_no_extension() {
     }
     for old in 0..=20u64 {
         for new in old..=20 {
-            let [ours, theirs] = [&log, &fork].map(|log| ConsistencyProof::new(log, old, new).unwrap());
+            let [ours, theirs] =
+                [&log, &fork].map(|log| ConsistencyProof::new(log, old, new).unwrap());
             let (old_root, new_root) = (log.root_at(old).unwrap(), fork.root_at(new).unwrap());
             // Until the fork the two are one history; every history begins with the empty one.
             let same = old == 0 || new <= 5;
-            assert_eq!(theirs.verify(&old_root, &new_root).is_ok(), same || old <= 5, "{old} of {new}");
+            assert_eq!(
+                theirs.verify(&old_root, &new_root).is_ok(),
+                same || old <= 5,
+                "{old} of {new}"
+            );
             assert_eq!(ours.verify(&old_root, &new_root).is_ok(), same, "{old} of {new}");
         }
     }
@@ -263,17 +286,28 @@ fn numbers_out_of_range_are_refused() {
         let refused = ConsistencyProof::new(&log, old, new);
         assert_eq!(refused, Err(HistoryError::OutOfRange { first: old, size: new, kept: 3 }));
     }
-    for (first, size) in [(0, 0), (1, 1), (0, HISTORY_SIZE_MAX + 1), (0, u64::MAX), (u64::MAX, u64::MAX)] {
+    for (first, size) in
+        [(0, 0), (1, 1), (0, HISTORY_SIZE_MAX + 1), (0, u64::MAX), (u64::MAX, u64::MAX)]
+    {
         let bytes = [first, size].map(u64::to_le_bytes).concat();
-        assert_eq!(InclusionProof::decode(&bytes), Err(HistoryDecodeError::Numbers { first, size }));
+        assert_eq!(
+            InclusionProof::decode(&bytes),
+            Err(HistoryDecodeError::Numbers { first, size })
+        );
     }
     for (first, size) in [(2, 1), (0, HISTORY_SIZE_MAX + 1), (u64::MAX, u64::MAX)] {
         let bytes = [first, size].map(u64::to_le_bytes).concat();
-        assert_eq!(ConsistencyProof::decode(&bytes), Err(HistoryDecodeError::Numbers { first, size }));
+        assert_eq!(
+            ConsistencyProof::decode(&bytes),
+            Err(HistoryDecodeError::Numbers { first, size })
+        );
     }
     assert_eq!(InclusionProof::decode(&[0; 15]), Err(HistoryDecodeError::TooShort { got: 15 }));
     let most = [1, HISTORY_SIZE_MAX].map(u64::to_le_bytes).concat();
-    assert_eq!(InclusionProof::decode(&most), Err(HistoryDecodeError::Length { got: 16, want: 16 + 48 * 32 }));
+    assert_eq!(
+        InclusionProof::decode(&most),
+        Err(HistoryDecodeError::Length { got: 16, want: 16 + 48 * 32 })
+    );
     let worst = [HISTORY_SIZE_MAX - 1, HISTORY_SIZE_MAX].map(u64::to_le_bytes).concat();
     let want = HISTORY_PROOF_BYTES_MAX;
     assert_eq!(ConsistencyProof::decode(&worst), Err(HistoryDecodeError::Length { got: 16, want }));

@@ -1,4 +1,5 @@
-//! Tests of the trie's proofs. They form one program, so that what they share is compiled and linked once.
+//! Tests of the trie's proofs. They form one program, so that what they share is compiled and
+//! linked once.
 #![allow(
     clippy::arithmetic_side_effects,
     clippy::cast_possible_truncation,

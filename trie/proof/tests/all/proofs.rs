@@ -3,8 +3,8 @@
 use crate::reference::{self, Reference, cases, flipped, random_key, trie_of};
 
 use smt_trie_proof::{
-    DecodeError, EMPTY_HASH, InnerNode, Key, KeyPath, LeafNode, Nodes, PROOF_BYTES_MAX, Proof, ProofError, Root, Skip,
-    Slot, SumsError, prove, prove_sums, verify_sums,
+    DecodeError, EMPTY_HASH, InnerNode, Key, KeyPath, LeafNode, Nodes, PROOF_BYTES_MAX, Proof,
+    ProofError, Root, Skip, Slot, SumsError, prove, prove_sums, verify_sums,
 };
 
 /// What a proof of a key has to show, and by what.
@@ -24,7 +24,8 @@ fn shown(trie: &Reference, key: &Key) -> Shown {
             Slot::Leaf(leaf) if leaf.key == key => return Shown::Present,
             Slot::Leaf(_) => return Shown::Absent("another leaf"),
             Slot::Inner(inner) => {
-                let own = smt_trie_proof::Skip::of_path(&KeyPath::new(key), inner.slot, inner.skip.len());
+                let own =
+                    smt_trie_proof::Skip::of_path(&KeyPath::new(key), inner.slot, inner.skip.len());
                 if own != inner.skip {
                     return Shown::Absent("skip");
                 }
@@ -83,7 +84,10 @@ fn misdirected_proofs_meet_every_error() {
     // The other leaf of an absence proof cannot be the key itself.
     let single = trie_of([random_key(1)], 0);
     let absence = prove(&single, &random_key(0));
-    assert!(matches!(absence.verify(&single.root(), &random_key(1)), Err(ProofError::OtherLeafUnfit { .. })));
+    assert!(matches!(
+        absence.verify(&single.root(), &random_key(1)),
+        Err(ProofError::OtherLeafUnfit { .. })
+    ));
 
     let errors = proofs.iter().filter_map(|(root, key, proof)| proof.verify(root, key).err());
     let (mut mismatch, mut form, mut leaf, mut skip) = (0, 0, 0, 0);
@@ -112,7 +116,9 @@ fn fan() -> (Reference, [Key; 3]) {
 #[test]
 fn a_level_has_the_form_of_the_keys_turn_and_no_other() {
     let (trie, keys) = fan();
-    let Slot::Inner(root) = trie.open(trie.root_slot()) else { panic!("three keys make an inner node") };
+    let Slot::Inner(root) = trie.open(trie.root_slot()) else {
+        panic!("three keys make an inner node")
+    };
     let head = |flags: u8| [&[0, 1, 0, flags][..], &root.sum.to_le_bytes()].concat();
     let hashes = |turns: [usize; 2]| turns.map(|turn| root.children[turn]).concat();
     let ends: Vec<Vec<u8>> = keys
@@ -127,16 +133,30 @@ fn a_level_has_the_form_of_the_keys_turn_and_no_other() {
     let midstate = smt_trie_proof::midstate(&first);
 
     // By hand, the forms that are right.
-    assert_eq!(prove(&trie, &keys[0]).encode(), [head(3), hashes([1, 2]), ends[0].clone()].concat());
-    assert_eq!(prove(&trie, &keys[1]).encode(), [head(3), hashes([0, 2]), ends[1].clone()].concat());
-    assert_eq!(prove(&trie, &keys[2]).encode(), [head(0x80), midstate.to_vec(), ends[2].clone()].concat());
+    assert_eq!(
+        prove(&trie, &keys[0]).encode(),
+        [head(3), hashes([1, 2]), ends[0].clone()].concat()
+    );
+    assert_eq!(
+        prove(&trie, &keys[1]).encode(),
+        [head(3), hashes([0, 2]), ends[1].clone()].concat()
+    );
+    assert_eq!(
+        prove(&trie, &keys[2]).encode(),
+        [head(0x80), midstate.to_vec(), ends[2].clone()].concat()
+    );
 
-    // The other form says the same of turn 2, and would hash to the root: it must not be a second proof of it.
+    // The other form says the same of turn 2, and would hash to the root: it must not be a second
+    // proof of it.
     let siblings = Proof::decode(&[head(3), hashes([0, 1]), ends[2].clone()].concat()).unwrap();
     assert_eq!(siblings.verify(&trie.root(), &keys[2]), Err(ProofError::LevelForm { depth: 0 }));
     for turn in [0, 1] {
-        let proof = Proof::decode(&[head(0x80), midstate.to_vec(), ends[turn].clone()].concat()).unwrap();
-        assert_eq!(proof.verify(&trie.root(), &keys[turn]), Err(ProofError::LevelForm { depth: 0 }));
+        let proof =
+            Proof::decode(&[head(0x80), midstate.to_vec(), ends[turn].clone()].concat()).unwrap();
+        assert_eq!(
+            proof.verify(&trie.root(), &keys[turn]),
+            Err(ProofError::LevelForm { depth: 0 })
+        );
     }
 }
 
@@ -188,7 +208,10 @@ fn proof_of_another_key_or_root_fails() {
                 // An absence proof speaks for all keys that leave the trie at the same position; it
                 // must never say anything of a key that is there, nor an inclusion of another.
                 if let Ok(verified) = proof.verify(&root, other) {
-                    assert_eq!(verified.value(), trie.get(other).map(|(value, _)| value.as_slice()));
+                    assert_eq!(
+                        verified.value(),
+                        trie.get(other).map(|(value, _)| value.as_slice())
+                    );
                     assert_eq!(verified.sum(), trie.get(other).map(|(_, sum)| *sum));
                     assert!(key == other || verified.is_absent());
                 }
@@ -255,7 +278,8 @@ fn malformed_shapes_are_refused() {
     };
     let midstate = 0x80;
     let leaf = |sum: u64| [&[1][..], &sum.to_le_bytes(), &[0, 0]].concat();
-    let proof = |depth: u8, count: u8, parts: &[&[u8]]| [&[depth, count][..], &parts.concat()].concat();
+    let proof =
+        |depth: u8, count: u8, parts: &[&[u8]]| [&[depth, count][..], &parts.concat()].concat();
     let diverging = |skip: &[u8], flags: u8| {
         let mut bytes = [&[3][..], skip, &[flags], &[0; 8]].concat();
         bytes.extend(vec![7; 32 * flags.count_ones() as usize]);
@@ -355,11 +379,18 @@ fn sums_are_shown_to_add_up_on_the_way_to_any_key() {
             assert_eq!(verify_sums(&way, &trie.root(), key), Ok(()));
             // A leaf's preimage begins with its key.
             assert!(trie.get(key).is_none() || way.chunks(128).any(|block| block.starts_with(key)));
-            assert_eq!(verify_sums(&[&way[..], &[0]].concat(), &trie.root(), key), Err(SumsError::Nodes));
+            assert_eq!(
+                verify_sums(&[&way[..], &[0]].concat(), &trie.root(), key),
+                Err(SumsError::Nodes)
+            );
             for at in (0..way.len()).step_by(37) {
                 let mut altered = way.clone();
                 altered[at] ^= 1;
-                assert_eq!(verify_sums(&altered, &trie.root(), key), Err(SumsError::Nodes), "byte {at}");
+                assert_eq!(
+                    verify_sums(&altered, &trie.root(), key),
+                    Err(SumsError::Nodes),
+                    "byte {at}"
+                );
                 assert!(verify_sums(&way[..at], &trie.root(), key).is_err());
             }
         }
@@ -382,9 +413,12 @@ impl Nodes for Twice {
         let hash = |at| *blake3::hash(&leaf(at).block()).as_bytes();
         match at {
             Some(at) => Slot::Leaf(leaf(at)),
-            None => {
-                Slot::Inner(InnerNode { slot: 0, skip: Skip::NONE, sum: 100, children: [hash(0), EMPTY_HASH, hash(1)] })
-            }
+            None => Slot::Inner(InnerNode {
+                slot: 0,
+                skip: Skip::NONE,
+                sum: 100,
+                children: [hash(0), EMPTY_HASH, hash(1)],
+            }),
         }
     }
     fn child(&self, _: Option<usize>, turn: u8) -> Option<usize> {
@@ -397,7 +431,11 @@ fn money_that_is_there_twice_is_seen_where_sums_are_opened() {
     let trie = Twice([[0; 32], [255; 32]]);
     let root = Root { hash: *blake3::hash(&trie.open(None).block().unwrap()).as_bytes(), sum: 100 };
     for key in &trie.0 {
-        assert_eq!(prove(&trie, key).verify(&root, key).unwrap().sum(), Some(100), "a path alone does not show it");
+        assert_eq!(
+            prove(&trie, key).verify(&root, key).unwrap().sum(),
+            Some(100),
+            "a path alone does not show it"
+        );
         let refused = verify_sums(&prove_sums(&trie, key), &root, key);
         assert_eq!(refused, Err(SumsError::Sum { stated: 100, children: 200 }));
     }

@@ -1,7 +1,8 @@
-//! A naive trie by the crate header's text: built at once from all keys, hashed eagerly, one node at a time.
+//! A naive trie by the crate header's text: built at once from all keys, hashed eagerly, one node
+//! at a time.
 //!
-//! It shares no code with the crate but the types of [`Nodes`]: trits come from tripling the key, preimages are
-//! put together byte by byte.
+//! It shares no code with the crate but the types of [`Nodes`]: trits come from tripling the key,
+//! preimages are put together byte by byte.
 
 #![allow(dead_code, unreachable_pub, reason = "test code, of which every test uses a part")]
 
@@ -65,11 +66,13 @@ impl Reference {
             [(_, key)] => self.leaf(slot, key),
             [(first, key), .., (last, _)] => {
                 let from = usize::from(slot);
-                let shared = first[from..].iter().zip(&last[from..]).take_while(|(a, b)| a == b).count();
+                let shared =
+                    first[from..].iter().zip(&last[from..]).take_while(|(a, b)| a == b).count();
                 let skip = shared.min(105);
                 let branch = from + skip;
                 let children = [0, 1, 2].map(|turn| {
-                    let below: Vec<_> = keys.iter().filter(|(path, _)| path[branch] == turn).cloned().collect();
+                    let below: Vec<_> =
+                        keys.iter().filter(|(path, _)| path[branch] == turn).cloned().collect();
                     self.add(branch as u8 + 1, &below)
                 });
                 self.inner(slot, key, &first[from..branch], children)
@@ -155,7 +158,9 @@ impl Nodes for Reference {
 
     fn child(&self, at: usize, turn: u8) -> usize {
         match self.nodes[at].kind {
-            Kind::Inner { children, .. } if self.nodes[children[usize::from(turn)]].hash != [0; 32] => {
+            Kind::Inner { children, .. }
+                if self.nodes[children[usize::from(turn)]].hash != [0; 32] =>
+            {
                 children[usize::from(turn)]
             }
             _ => panic!("slot {at} has no child {turn}"),
@@ -190,9 +195,18 @@ pub fn cases() -> Vec<(Reference, Vec<Key>)> {
     let centre = random_key(0);
     let mut keys: Vec<Key> = (0..30).map(random_key).collect();
     keys.extend([0, 3, 90, 97, 120, 200].map(|bit| flipped(&centre, bit)));
-    let mut asked = vec![[0; 32], [255; 32], random_key(1), random_key(2), random_key(100), random_key(101), centre];
+    let mut asked = vec![
+        [0; 32],
+        [255; 32],
+        random_key(1),
+        random_key(2),
+        random_key(100),
+        random_key(101),
+        centre,
+    ];
     asked.extend([0, 1, 40, 90, 91, 96, 150, 230, 255].map(|bit| flipped(&centre, bit)));
-    // Pairs that part after 100 to 161 trits, on each side of what one skip holds, and keys that leave in between.
+    // Pairs that part after 100 to 161 trits, on each side of what one skip holds, and keys that
+    // leave in between.
     let mut cases = vec![
         (trie_of([], 0), vec![[0; 32], centre]),
         (trie_of([], 5), vec![centre]),

@@ -1,7 +1,8 @@
 //! Shows that no constraint can be removed unnoticed.
 //!
-//! A constraint either determines a signal, or is a check. Without one of the first kind, the solver finds a signal that a prover could
-//! choose. For each of the second kind, there is an attack here that nothing else stops.
+//! A constraint either determines a signal, or is a check. Without one of the first kind, the
+//! solver finds a signal that a prover could choose. For each of the second kind, there is an
+//! attack here that nothing else stops.
 
 use crate::world::*;
 use ark_bn254::Fr;
@@ -40,26 +41,36 @@ fn invented_money(honest: &Inputs) -> [Attack; 3] {
     .map(|(name, change)| (name.to_owned(), solve(&with(honest, &[change]))))
 }
 
-/// One new note is negative, and the other is that much larger. Each bit in turn stands for the whole negative amount.
+/// One new note is negative, and the other is that much larger. Each bit in turn stands for the
+/// whole negative amount.
 fn wrapped_amounts(honest: &Inputs) -> impl Iterator<Item = Attack> {
-    (0..2).flat_map(|note| (0..64).map(move |bit| (note, bit))).map(|(note, bit): (usize, usize)| {
-        let inputs = with(honest, &[("newAmount", note, -1_000), ("newAmount", 1 - note, 2_000)]);
-        let signals = SOLVER.signals_with(&R1CS, &elements(&inputs), &mut |number, bits| {
-            if number.num_bits() > 64 {
-                bits.fill(Fr::ZERO);
-                // The lowest bit is no signal, but what the others leave over.
-                if bit > 0 {
-                    bits[bit - 1] = Fr::from(-1_000) / Fr::from(2).pow([bit as u64]);
+    (0..2).flat_map(|note| (0..64).map(move |bit| (note, bit))).map(
+        |(note, bit): (usize, usize)| {
+            let inputs =
+                with(honest, &[("newAmount", note, -1_000), ("newAmount", 1 - note, 2_000)]);
+            let signals = SOLVER.signals_with(&R1CS, &elements(&inputs), &mut |number, bits| {
+                if number.num_bits() > 64 {
+                    bits.fill(Fr::ZERO);
+                    // The lowest bit is no signal, but what the others leave over.
+                    if bit > 0 {
+                        bits[bit - 1] = Fr::from(-1_000) / Fr::from(2).pow([bit as u64]);
+                    }
                 }
-            }
-        });
-        (format!("new note {note} wraps in bit {bit}"), signals.unwrap())
-    })
+            });
+            (format!("new note {note} wraps in bit {bit}"), signals.unwrap())
+        },
+    )
 }
 
 /// Steps of a path that lead to none of the three children. With them, any leaf reaches any root.
 fn false_paths(honest: &Inputs) -> impl Iterator<Item = Attack> {
-    let empty = [("amount", 0, 0), ("amount", 1, 0), ("newAmount", 0, 0), ("newAmount", 1, 0), ("released", 0, 0)];
+    let empty = [
+        ("amount", 0, 0),
+        ("amount", 1, 0),
+        ("newAmount", 0, 0),
+        ("newAmount", 1, 0),
+        ("released", 0, 0),
+    ];
     let empty = with(honest, &empty);
     (0..2 * DEPTH).flat_map(move |step| {
         [(2, 0), (0, 2), (1, 1)].map(|(one, two)| {
@@ -73,9 +84,13 @@ fn false_paths(honest: &Inputs) -> impl Iterator<Item = Attack> {
 fn every_constraint_determines_a_signal_or_alone_stops_an_attack() {
     let (honest, checks, mut needed) = (honest(), SOLVER.checks(&R1CS), BTreeSet::new());
     assert_eq!(R1CS.violated(&solve(&honest)), None);
-    let attacks = invented_money(&honest).into_iter().chain(wrapped_amounts(&honest)).chain(false_paths(&honest));
+    let attacks = invented_money(&honest)
+        .into_iter()
+        .chain(wrapped_amounts(&honest))
+        .chain(false_paths(&honest));
     for (name, signals) in attacks {
-        let violated: Vec<usize> = checks.iter().copied().filter(|check| !R1CS.holds(*check, &signals)).collect();
+        let violated: Vec<usize> =
+            checks.iter().copied().filter(|check| !R1CS.holds(*check, &signals)).collect();
         assert_eq!(violated.len(), 1, "{name}");
         needed.extend(violated);
     }
@@ -91,7 +106,10 @@ fn no_input_changes_without_changing_the_claim_or_breaking_a_constraint() {
         let mut inputs = honest.clone();
         inputs[index] += Fr::ONE;
         let signals = SOLVER.signals(&R1CS, &inputs).unwrap();
-        assert!(signals[1] != claim || checks.iter().any(|check| !R1CS.holds(*check, &signals)), "input {index}");
+        assert!(
+            signals[1] != claim || checks.iter().any(|check| !R1CS.holds(*check, &signals)),
+            "input {index}"
+        );
     }
 }
 

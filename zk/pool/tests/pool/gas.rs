@@ -19,7 +19,8 @@ fn cost(world: &mut World, work: impl FnOnce(&mut World)) -> u64 {
 
 /// Prints the costs, and returns their mean and the highest.
 fn summary(what: &str, costs: &[u64]) -> (u64, u64) {
-    let (mean, most) = (costs.iter().sum::<u64>() / costs.len() as u64, *costs.iter().max().unwrap());
+    let (mean, most) =
+        (costs.iter().sum::<u64>() / costs.len() as u64, *costs.iter().max().unwrap());
     println!("{what} costs {} to {most} gas, and {mean} on average", costs.iter().min().unwrap());
     (mean, most)
 }
@@ -73,7 +74,8 @@ fn a_transfer_that_fails_before_its_proof_costs_little() {
 #[test]
 fn deposits_and_refused_payments_cost_the_pool_no_gas() {
     let mut world = World::new(&[]);
-    let costs: Vec<u64> = (0..70).map(|_| cost(&mut world, |world| world.deposit(ANN, 1 << 50).unwrap())).collect();
+    let costs: Vec<u64> =
+        (0..70).map(|_| cost(&mut world, |world| world.deposit(ANN, 1 << 50).unwrap())).collect();
     let (_, most) = summary("a deposit", &costs);
     assert!(most < FEE_GAS * 3 / 4, "the margin is for the longer numbers of a large pool");
     world.pay(5_000, "note").unwrap_err();
@@ -98,9 +100,21 @@ fn a_deposit_that_ends_the_longest_row_and_buys_storage_fits_its_gas() {
 fn getters_fail_as_operations() {
     let World { mut shard, pool } = World::new(&[5_000]);
     let (none, first) = (NO_ARGUMENTS.to_vec(), (0u32,).to_bytes());
-    for (getter, arguments) in [(1, none.clone()), (HEAD, none), (ENTRIES, first.clone()), (KEY_PART, first)] {
-        assert!(shard.objects().query(&pool.address, getter, &arguments, 0, None).unwrap().outcome.is_ok());
-        assert_eq!(shard.call(pool.address, getter, arguments, TRANSFER_FUEL).unwrap_err().cause, Cause::Panicked);
+    for (getter, arguments) in
+        [(1, none.clone()), (HEAD, none), (ENTRIES, first.clone()), (KEY_PART, first)]
+    {
+        assert!(
+            shard
+                .objects()
+                .query(&pool.address, getter, &arguments, 0, None)
+                .unwrap()
+                .outcome
+                .is_ok()
+        );
+        assert_eq!(
+            shard.call(pool.address, getter, arguments, TRANSFER_FUEL).unwrap_err().cause,
+            Cause::Panicked
+        );
     }
 }
 
@@ -125,11 +139,15 @@ fn the_money_of_a_refused_purchase_stays_for_gas() {
     let world = World::new(&[1 << 50]);
     let (log, (mut local, pool)) = (world.log(), world.to_local(&world.head()));
     for number in 0..SPENDS_PER_PURCHASE {
-        let transfer = insecure::forge(&pool, &log, world.longest([2 * number, 2 * number + 1], false));
+        let transfer =
+            insecure::forge(&pool, &log, world.longest([2 * number, 2 * number + 1], false));
         local.by(user(2), |pool| pool.transfer(transfer)).unwrap();
     }
     local.fail_next("shard_busy");
     assert_eq!(local.deliver(), []);
     let head = local.get(|pool| pool.head());
-    assert_eq!((head.for_gas, local.balance()), (SPENDS_PER_PURCHASE * GAS_FEE - FEE, head.shielded + head.for_gas));
+    assert_eq!(
+        (head.for_gas, local.balance()),
+        (SPENDS_PER_PURCHASE * GAS_FEE - FEE, head.shielded + head.for_gas)
+    );
 }

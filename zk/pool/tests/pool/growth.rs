@@ -16,10 +16,17 @@ fn begun(limits: Limits) -> (World, Log) {
     (world, log)
 }
 
-/// One cut with deposits, and then transfers. All have to succeed. A purchase takes a cut each way, so its reply comes two batches later.
+/// One cut with deposits, and then transfers. All have to succeed. A purchase takes a cut each way,
+/// so its reply comes two batches later.
 fn batch(world: &mut World, log: &Log, deposits: u32, transfers: u32) {
     let first = world.head().entries;
-    world.shard.begin_payments(PAYER, world.pool.address, 1 << 30, &memo(BOB, world.pool.doublings), deposits.into());
+    world.shard.begin_payments(
+        PAYER,
+        world.pool.address,
+        1 << 30,
+        &memo(BOB, world.pool.doublings),
+        deposits.into(),
+    );
     let refused = world.shard.drain().into_iter().find_map(|ran| ran.outcome.err());
     for number in first..first + transfers {
         // Nullifiers are spread evenly.
@@ -28,7 +35,9 @@ fn batch(world: &mut World, log: &Log, deposits: u32, transfers: u32) {
             mark[0] = 0;
             mark
         });
-        world.forge(log, Spend { nullifiers, withdrawal: None, ..world.longest([0, 0], true) }).unwrap();
+        world
+            .forge(log, Spend { nullifiers, withdrawal: None, ..world.longest([0, 0], true) })
+            .unwrap();
     }
     assert_eq!(world.head().entries, first + deposits + transfers, "{refused:?}");
     world.check_storage();
@@ -84,18 +93,22 @@ fn users_who_pay_the_lowest_fee_cost_the_pool_less_than_a_unit_at_each_doubling(
     assert!(doublings >= 4 && world.room() + (doublings / 2 + 1) * UNIT_BYTES >= room);
 }
 
-/// Only a new entry starts a purchase. So entries must not use up a new unit before the reply to its purchase has arrived.
+/// Only a new entry starts a purchase. So entries must not use up a new unit before the reply to
+/// its purchase has arrived.
 #[test]
 fn a_pool_that_a_flood_has_filled_buys_storage_again() {
     let (mut world, log) = begun(Limits::PUBLIC);
     world.shard.begin_payments(PAYER, world.pool.address, 5_000, &memo(BOB, 0), 600);
-    let refusals: Vec<_> = world.shard.drain().into_iter().filter_map(|ran| ran.outcome.err()).collect();
+    let refusals: Vec<_> =
+        world.shard.drain().into_iter().filter_map(|ran| ran.outcome.err()).collect();
     assert!(!refusals.is_empty() && refusals.iter().all(|failure| failure.kind == "state_full"));
     // With this cut the registry sells a unit. Its reply needs another cut.
     world.shard.cut(&[]);
     world.shard.drain();
     assert_eq!(world.units(), first_units(0) + 1);
-    let refusal = (0..).find_map(|number| world.forge(&log, world.longest([2 * number, 2 * number + 1], true)).err());
+    let refusal = (0..).find_map(|number| {
+        world.forge(&log, world.longest([2 * number, 2 * number + 1], true)).err()
+    });
     assert_eq!(refusal.unwrap(), "state_full");
     world.shard.settle();
     world.deposit(ANN, 5_000).unwrap();
@@ -111,8 +124,12 @@ fn a_pool_with_default_prices_takes_200_000_entries_without_a_donation() {
     let (empty, room) = (world.used(), world.room());
     let report = |world: &World| {
         let (entries, fee) = (world.head().entries, world.pool.storage_fee().0);
-        let (units, each, gas) = (world.units(), (world.used() - empty) / u64::from(entries), world.gas());
-        println!("{entries} entries: {units} units, {each} real bytes an entry, a storage fee of {fee}, {gas} gas");
+        let (units, each, gas) =
+            (world.units(), (world.used() - empty) / u64::from(entries), world.gas());
+        println!(
+            "{entries} entries: {units} units, {each} real bytes an entry, a storage fee of \
+             {fee}, {gas} gas"
+        );
     };
     println!("at first: {} units, a storage fee of {}", world.units(), world.pool.storage_fee().0);
     for round in 1..=count.div_ceil(100) {
@@ -124,6 +141,13 @@ fn a_pool_with_default_prices_takes_200_000_entries_without_a_donation() {
     }
     finish(&mut world);
     report(&world);
-    assert_eq!(world.head().booked_bytes, FIRST_BYTES + u64::from(world.head().entries) * ENTRY_BYTES);
-    assert!(world.room() + UNIT_BYTES >= room, "the room has gone from {room} to {} bytes", world.room());
+    assert_eq!(
+        world.head().booked_bytes,
+        FIRST_BYTES + u64::from(world.head().entries) * ENTRY_BYTES
+    );
+    assert!(
+        world.room() + UNIT_BYTES >= room,
+        "the room has gone from {room} to {} bytes",
+        world.room()
+    );
 }

@@ -17,14 +17,27 @@ fn waiting(bytes: usize, units: impl FnOnce(usize) -> u32) -> (World, KeyFile) {
 }
 
 fn add(world: &mut World, part: &[u8], rest: [u8; 32]) -> Result<(), String> {
-    let outcome = world.shard.call(world.pool.address, ADD_KEY_PART, (part.to_vec(), rest).to_bytes(), MAX_FUEL / 2);
+    let outcome = world.shard.call(
+        world.pool.address,
+        ADD_KEY_PART,
+        (part.to_vec(), rest).to_bytes(),
+        MAX_FUEL / 2,
+    );
     world.check_storage();
-    outcome.map(drop).map_err(|failure| if failure.kind.is_empty() { failure.text } else { failure.kind })
+    outcome
+        .map(drop)
+        .map_err(|failure| if failure.kind.is_empty() { failure.text } else { failure.kind })
 }
 
 fn stored(world: &World) -> Vec<u8> {
     let part = |number: u32| {
-        let asked = world.shard.objects().query(&world.pool.address, KEY_PART, &(number,).to_bytes(), 0, None);
+        let asked = world.shard.objects().query(
+            &world.pool.address,
+            KEY_PART,
+            &(number,).to_bytes(),
+            0,
+            None,
+        );
         Vec::<u8>::from_bytes(&asked.unwrap().outcome.unwrap()).unwrap()
     };
     (0..).map(part).take_while(|part| !part.is_empty()).flatten().collect()
@@ -37,11 +50,16 @@ fn only_the_next_part_is_taken_and_no_deposit_before_the_last() {
     for next in 0..=parts.len() {
         let before = world.head();
         let others = (0..parts.len()).filter(|other| *other != next);
-        let mut wrong: Vec<_> = others.map(|other| (parts[other].to_vec(), hashes[other + 1])).collect();
+        let mut wrong: Vec<_> =
+            others.map(|other| (parts[other].to_vec(), hashes[other + 1])).collect();
         wrong.extend([(Vec::new(), [0; 32]), (Vec::new(), hashes[next])]);
         if let Some(part) = parts.get(next) {
             let (rest, flipped) = (hashes[next + 1], [&[!part[0]], &part[1..]].concat());
-            wrong.extend([(flipped, rest), (part[1..].to_vec(), rest), (part.to_vec(), hashes[next])]);
+            wrong.extend([
+                (flipped, rest),
+                (part[1..].to_vec(), rest),
+                (part.to_vec(), hashes[next]),
+            ]);
         }
         for (part, rest) in wrong {
             assert_eq!(add(&mut world, &part, rest).unwrap_err(), "wrong_part");
@@ -77,9 +95,13 @@ fn the_longest_key_fits_the_first_units_and_the_first_gas() {
         add(&mut world, part, *rest).unwrap();
     }
     let (spent, parts) = (FIRST_GAS - world.gas(), file.parts().len() as u64);
-    assert!(world.used() - empty <= STORED_PART_BYTES * KEY_FILE_BYTES_MAX as u64 / KEY_PART_BYTES as u64);
+    assert!(
+        world.used() - empty
+            <= STORED_PART_BYTES * KEY_FILE_BYTES_MAX as u64 / KEY_PART_BYTES as u64
+    );
     println!("{parts} parts cost {spent} gas, which is {} each", spent / parts);
-    // A call needs `CALL_GAS` to begin, and the transfers go on until the first purchase has arrived.
+    // A call needs `CALL_GAS` to begin, and the transfers go on until the first purchase has
+    // arrived.
     assert!(spent + CALL_GAS + 4 * SPENDS_PER_PURCHASE * 2 * FEE_GAS < FIRST_GAS / 2);
     assert!(world.room() >= 16 << 16 && stored(&world) == file.0);
     world.deposit(ANN, 5_000).unwrap();

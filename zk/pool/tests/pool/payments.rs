@@ -7,13 +7,22 @@ use smt_types::{Address, Amount, Limits, Seq};
 use smt_zk::artefacts;
 
 fn history(world: &World, user: u8) -> Vec<(EventKind, u64, u64)> {
-    world.account(user).history.into_iter().map(|event| (event.kind, event.amount.0, event.fees.0)).collect()
+    world
+        .account(user)
+        .history
+        .into_iter()
+        .map(|event| (event.kind, event.amount.0, event.fees.0))
+        .collect()
 }
 
 #[test]
 fn money_goes_in_changes_hands_and_comes_out_with_real_proofs() {
     let (mut world, prover) = (World::new(&[5_000]), Prover::development().unwrap());
-    assert_eq!(prover.verifying_key(), VerifyingKey::development(), "run scripts/generate pool --write");
+    assert_eq!(
+        prover.verifying_key(),
+        VerifyingKey::development(),
+        "run scripts/generate pool --write"
+    );
     assert!(prover.verifying_key().is_insecure());
     assert_eq!(world.state::<Terms>(b"terms\0"), world.pool.terms);
     for (user, order, payment) in
@@ -27,12 +36,12 @@ fn money_goes_in_changes_hands_and_comes_out_with_real_proofs() {
     let sent = EventKind::Sent { payee: Some(key(BOB).viewing_key().address()) };
     assert_eq!(history(&world, ANN), [(EventKind::Deposited, 5_000, 30), (sent, 3_000, 60)]);
     let received = EventKind::Received { memo: "for tea".into() };
-    let [part, rest] = [(0, String::new()), (1, "x".repeat(64))].map(|(number, memo)| EventKind::Withdrawn {
-        payee: SHOP,
-        number: Seq(number),
-        memo,
-    });
-    assert_eq!(history(&world, BOB), [(received, 3_000, 0), (part, 1_000, 70), (rest, 1_890, GAS_FEE + FEE)]);
+    let [part, rest] = [(0, String::new()), (1, "x".repeat(64))]
+        .map(|(number, memo)| EventKind::Withdrawn { payee: SHOP, number: Seq(number), memo });
+    assert_eq!(
+        history(&world, BOB),
+        [(received, 3_000, 0), (part, 1_000, 70), (rest, 1_890, GAS_FEE + FEE)]
+    );
     assert_eq!((world.shard.balance(SHOP), world.head().shielded), (2_890, 1_940));
     assert_eq!(world.account(3), Account::default());
 }
@@ -57,7 +66,9 @@ fn a_pool_with_its_own_key_takes_only_proofs_under_that_key() {
 fn a_trial_notices_a_proving_key_with_the_right_verifying_key_and_wrong_points() {
     let (folder, mut key) = (tempfile::tempdir().unwrap(), artefacts::insecure_key(&R1CS).unwrap());
     key.h_query.swap(0, 1);
-    let file = artefacts::keep(folder.path(), CIRCUIT, &key, &Default::default()).unwrap().with_extension("key");
+    let file = artefacts::keep(folder.path(), CIRCUIT, &key, &Default::default())
+        .unwrap()
+        .with_extension("key");
     assert!(matches!(Prover::open(&file).unwrap().check(), Err(ProverError::FalseProof)));
 }
 
@@ -93,9 +104,17 @@ fn an_endpoint_can_neither_hide_nor_change_an_entry() {
     world.run(ANN, &send(BOB, 500)).unwrap();
     let (head, mut entries) = (world.head(), world.log().entries().to_vec());
     assert_eq!(Log::new(entries.clone(), &earlier).unwrap().entries(), &entries[..2]);
-    assert_eq!(Log::new(entries[..2].to_vec(), &head).unwrap_err(), LogError::Short { got: 2, want: 3 });
-    assert_eq!(Log::new([1, 0, 2].map(|index| entries[index].clone()).into(), &head).unwrap_err(), LogError::Digest);
-    let Action::Spend(spend) = &mut entries[2].action else { panic!("the last entry is a transfer") };
+    assert_eq!(
+        Log::new(entries[..2].to_vec(), &head).unwrap_err(),
+        LogError::Short { got: 2, want: 3 }
+    );
+    assert_eq!(
+        Log::new([1, 0, 2].map(|index| entries[index].clone()).into(), &head).unwrap_err(),
+        LogError::Digest
+    );
+    let Action::Spend(spend) = &mut entries[2].action else {
+        panic!("the last entry is a transfer")
+    };
     spend.outputs.as_mut().unwrap()[0].ciphertext[40] ^= 1;
     assert_eq!(Log::new(entries, &head).unwrap_err(), LogError::Digest);
 }
@@ -113,8 +132,16 @@ fn a_copied_memo_never_shows_in_the_account_whoever_pays_first() {
     copy(&mut world, 777 + STORAGE_FEE);
 
     // Nor does it help to copy the salt from the log.
-    let Action::Deposit(recorded, _) = world.log().entries()[1].action.clone() else { panic!("it is a deposit") };
-    world.shard.begin_payments(STRANGER, world.pool.address, 100 + STORAGE_FEE, &recorded.to_memo(), 1);
+    let Action::Deposit(recorded, _) = world.log().entries()[1].action.clone() else {
+        panic!("it is a deposit")
+    };
+    world.shard.begin_payments(
+        STRANGER,
+        world.pool.address,
+        100 + STORAGE_FEE,
+        &recorded.to_memo(),
+        1,
+    );
     world.shard.settle();
     assert_eq!(history(&world, ANN), [(EventKind::Deposited, 5_000, STORAGE_FEE)]);
     assert_eq!(world.account(ANN).history[0].entry, 1);
@@ -141,6 +168,9 @@ fn the_log_has_the_number_of_each_withdrawal_between_purchases_refusals_and_retu
         let log = world.log();
         world.check_payments(&log);
         // The purchases have taken the other numbers.
-        assert_eq!(log.entries().last().unwrap().payment.unwrap() >= 119 + 8, limits.prices.is_some());
+        assert_eq!(
+            log.entries().last().unwrap().payment.unwrap() >= 119 + 8,
+            limits.prices.is_some()
+        );
     }
 }

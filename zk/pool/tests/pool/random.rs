@@ -1,5 +1,5 @@
-//! Random deposits, payments, withdrawals and replays, against a table of balances. Transfers wait, so they overtake and
-//! exclude each other, and expire.
+//! Random deposits, payments, withdrawals and replays, against a table of balances. Transfers wait,
+//! so they overtake and exclude each other, and expire.
 //!
 //! `SMT_SEED` and `SMT_STEPS` choose other and longer runs.
 
@@ -92,14 +92,19 @@ impl Run {
 
     fn check(&self) {
         let (World { shard, pool }, head, log) = (&self.world, self.world.head(), self.world.log());
-        let accounts: [_; USERS] = std::array::from_fn(|user| log.scan(&key(user as u8).viewing_key()));
+        let accounts: [_; USERS] =
+            std::array::from_fn(|user| log.scan(&key(user as u8).viewing_key()));
         assert_eq!(accounts.each_ref().map(|account| account.balance().0), self.balances);
         let unspent: u64 = self.balances.iter().sum();
         let storage = Content::Memo(Bounded::truncated("storage".into()));
-        let purchases =
-            shard.sent.iter().filter(|credit| credit.payer == pool.address && credit.content == storage).count() as u64;
-        let spare =
-            head.for_gas + self.for_storage - shard.objects().quota(&pool.address).deposit.0 - purchases * pool.fee.0;
+        let purchases = shard
+            .sent
+            .iter()
+            .filter(|credit| credit.payer == pool.address && credit.content == storage)
+            .count() as u64;
+        let spare = head.for_gas + self.for_storage
+            - shard.objects().quota(&pool.address).deposit.0
+            - purchases * pool.fee.0;
         assert_eq!((head.shielded, shard.balance(pool.address)), (unspent, unspent + spare));
         assert_eq!(shard.balance(SHOP), self.withdrawn);
         let notes: usize = accounts.iter().map(|account| account.notes.len()).sum();
@@ -112,11 +117,13 @@ impl Run {
 }
 
 fn run(world: World) {
-    let setting = |name, default: u64| std::env::var(name).map_or(default, |text| text.parse().unwrap());
+    let setting =
+        |name, default: u64| std::env::var(name).map_or(default, |text| text.parse().unwrap());
     let (seed, steps) = (setting("SMT_SEED", 1), setting("SMT_STEPS", 100));
     let random = Seeded::new(blake3::hash(&seed.to_le_bytes()).as_bytes());
     let for_storage = world.shard.objects().quota(&world.pool.address).deposit.0;
-    let mut run = Run { world, random, proven: Vec::new(), balances: [0; USERS], withdrawn: 0, for_storage };
+    let mut run =
+        Run { world, random, proven: Vec::new(), balances: [0; USERS], withdrawn: 0, for_storage };
     let mut counts = BTreeMap::new();
     for step in 1..=steps {
         *counts.entry(run.step()).or_insert(0) += 1;

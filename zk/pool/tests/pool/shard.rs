@@ -1,7 +1,9 @@
 //! The ledger of a network with one shard, driven without consensus.
 
 use smt_consensus::ports::{Known, Ran};
-use smt_ledger::objects::{LiveObjects, PART_BYTES, RegistryMethod, funding_memo, gas_memo, program_hash, registry_of};
+use smt_ledger::objects::{
+    LiveObjects, PART_BYTES, RegistryMethod, funding_memo, gas_memo, program_hash, registry_of,
+};
 use smt_ledger::{Ledger as _, ShardLedger};
 use smt_pool::{Data, Terms};
 use smt_types::credit::Credit;
@@ -9,8 +11,8 @@ use smt_types::crypto::SecretKey;
 use smt_types::log::{Entry, EntryHeader, Item, LogHead, LogPoint, SignedEntryHeader};
 use smt_types::operation::Outcome;
 use smt_types::{
-    Address, Amount, Bounded, CutValue, DenseTime, Digest, Epoch, Genesis, Lamport, Limits, NetworkId, Operation,
-    Payer, Payment, ReplicaIndex, Rules, Seq, ShardAddress,
+    Address, Amount, Bounded, CutValue, DenseTime, Digest, Epoch, Genesis, Lamport, Limits,
+    NetworkId, Operation, Payer, Payment, ReplicaIndex, Rules, Seq, ShardAddress,
 };
 use std::sync::Arc;
 
@@ -44,13 +46,18 @@ pub struct Shard {
 impl Shard {
     pub fn new(limits: Limits) -> Shard {
         let key = SecretKey::from_seed([PAYER; 32]);
-        let accounts =
-            Bounded::truncated(vec![(account(PAYER), Amount(1 << 61)), (account(STRANGER), Amount(1 << 60))]);
+        let accounts = Bounded::truncated(vec![
+            (account(PAYER), Amount(1 << 61)),
+            (account(STRANGER), Amount(1 << 60)),
+        ]);
         let mut genesis = Genesis::development(NETWORK, 0, Bounded::default(), accounts);
         (genesis.rules, genesis.limits) = (Rules::NEWEST, limits);
-        genesis.fee_accounts = Bounded::truncated(limits.prices.iter().map(|_| Address([0xfe; 32])).collect());
-        let (ledger, terms) =
-            (ShardLedger::genesis(&genesis, ROOT).unwrap().0, smt_pool::terms(&genesis, &Digest([9; 32])));
+        genesis.fee_accounts =
+            Bounded::truncated(limits.prices.iter().map(|_| Address([0xfe; 32])).collect());
+        let (ledger, terms) = (
+            ShardLedger::genesis(&genesis, ROOT).unwrap().0,
+            smt_pool::terms(&genesis, &Digest([9; 32])),
+        );
         let mut shard = Shard {
             ledger,
             key,
@@ -109,14 +116,26 @@ impl Shard {
     }
 
     /// A cut with `count` equal payments. Their calls have not run yet.
-    pub fn begin_payments(&mut self, payer: u8, payee: Address, amount: u64, memo: &str, count: u64) {
-        let (public, first) = (SecretKey::from_seed([payer; 32]).public(), self.ledger.cut_seq(&account(payer)).0);
+    pub fn begin_payments(
+        &mut self,
+        payer: u8,
+        payee: Address,
+        amount: u64,
+        memo: &str,
+        count: u64,
+    ) {
+        let (public, first) =
+            (SecretKey::from_seed([payer; 32]).public(), self.ledger.cut_seq(&account(payer)).0);
         let payment = |seq| Payment {
             memo: Bounded::truncated(memo.into()),
             ..Payment::new(NETWORK, public, Seq(seq), payee, Amount(amount))
         };
         let payments: Vec<Payment> = (first..first + count).map(payment).collect();
-        let known = payments.iter().map(|payment| Known { slot: payment.slot(), id: payment.id(), payment });
+        let known = payments.iter().map(|payment| Known {
+            slot: payment.slot(),
+            id: payment.id(),
+            payment,
+        });
         self.cut(&known.collect::<Vec<_>>());
     }
 
@@ -127,7 +146,13 @@ impl Shard {
     }
 
     /// The same without a cut, so the call's payments are still on their way.
-    pub fn begin_call(&mut self, object: Address, method: u32, arguments: Vec<u8>, fuel: u64) -> Outcome {
+    pub fn begin_call(
+        &mut self,
+        object: Address,
+        method: u32,
+        arguments: Vec<u8>,
+        fuel: u64,
+    ) -> Outcome {
         let operation = Operation {
             network: NETWORK,
             object,
@@ -140,7 +165,10 @@ impl Shard {
             method,
             arguments: Bounded::new(arguments).unwrap(),
         };
-        self.run(Item::Operation(operation.sign(&self.key))).pop().expect("the call is paid for").outcome
+        self.run(Item::Operation(operation.sign(&self.key)))
+            .pop()
+            .expect("the call is paid for")
+            .outcome
     }
 
     pub fn registry(&mut self, method: RegistryMethod, arguments: &impl Data) -> Outcome {
@@ -220,7 +248,10 @@ impl Shard {
             consumed: Bounded::default(),
             lamport: Lamport(epoch),
             dense: DenseTime { time_us: self.time_us, ..DenseTime::ZERO },
-            log: LogHead { end: LogPoint { position: self.ledger.ran(), entry: Digest::ZERO }, ..LogHead::default() },
+            log: LogHead {
+                end: LogPoint { position: self.ledger.ran(), entry: Digest::ZERO },
+                ..LogHead::default()
+            },
             announced: None,
         };
         self.ledger.decide(&value, payments, &[], &mut Vec::new()).unwrap();

@@ -18,7 +18,8 @@ fn confined(units: u32) -> World {
 #[test]
 fn every_note_leaves_a_full_pool_by_itself() {
     let mut world = confined(1);
-    let users: Vec<u8> = (1..100).take_while(|user| world.deposit(*user, 1 << 40).is_ok()).collect();
+    let users: Vec<u8> =
+        (1..100).take_while(|user| world.deposit(*user, 1 << 40).is_ok()).collect();
     assert_eq!(users.len() as u64, ENTRIES_PER_UNIT);
     assert_eq!(world.deposit(ANN, 1 << 40).unwrap_err(), "state_full");
     assert_eq!(world.run(ANN, &send(BOB, 5)).unwrap_err(), "state_full");
@@ -34,7 +35,8 @@ fn every_note_leaves_a_full_pool_by_itself() {
 fn the_longest_transfers_and_an_exit_for_each_fit_into_what_they_have_booked() {
     let mut world = confined(8);
     world.deposit(ANN, 1 << 58).unwrap();
-    // Fees of the greatest length. Rising nullifiers leave each row that splits half empty for ever.
+    // Fees of the greatest length. Rising nullifiers leave each row that splits half empty for
+    // ever.
     world.pool.doublings = 32;
     let (log, before, count) = (world.log(), world.used(), 8 * ENTRIES_PER_UNIT - 1);
     for number in 0..count {
@@ -53,9 +55,17 @@ fn the_longest_transfers_and_an_exit_for_each_fit_into_what_they_have_booked() {
     let longer = (2 * (4 + 8) + 8) * 3 / 2;
     assert!(transfer + exit + longer <= ENTRY_BYTES);
 
-    let page = world.shard.objects().query(&world.pool.address, ENTRIES, &(8u32,).to_bytes(), 0, None).unwrap();
+    let page = world
+        .shard
+        .objects()
+        .query(&world.pool.address, ENTRIES, &(8u32,).to_bytes(), 0, None)
+        .unwrap();
     let answer = page.outcome.unwrap();
-    println!("a page of the longest entries has {} bytes and takes {} fuel", answer.len(), page.fuel);
+    println!(
+        "a page of the longest entries has {} bytes and takes {} fuel",
+        answer.len(),
+        page.fuel
+    );
     assert_eq!(Vec::<Entry>::from_bytes(&answer).unwrap().len(), 96);
     assert!(answer.len() < MAX_ANSWER_BYTES / 2 && page.fuel < MAX_FUEL / 2);
     world.check_payments(&world.log());
@@ -83,10 +93,22 @@ fn a_full_tree_takes_no_note_and_still_allows_exits() {
     assert_eq!(local.pay(user(1), 500, &memo(ANN, 0)).unwrap_err().kind, "tree_full");
     let mut run = |order: Order| {
         let log = local.get(|pool| Log::new(pool.entries(0), &pool.head())).unwrap();
-        let draft = Draft::new(&pool, &log, &key(ANN), &log.scan(&key(ANN).viewing_key()), &order, local.now());
-        local.by(user(2), |pool| pool.transfer(prove_quickly(&draft.unwrap()))).map_err(|refusal| refusal.kind)
+        let draft = Draft::new(
+            &pool,
+            &log,
+            &key(ANN),
+            &log.scan(&key(ANN).viewing_key()),
+            &order,
+            local.now(),
+        );
+        local
+            .by(user(2), |pool| pool.transfer(prove_quickly(&draft.unwrap())))
+            .map_err(|refusal| refusal.kind)
     };
     assert_eq!(run(send(BOB, 5)).unwrap_err(), "tree_full");
     assert_eq!([exit(), exit()].map(run), [Ok(()), Ok(())]);
-    assert_eq!(local.paid(), [1_300, 500].map(|amount| (smt_object::Address(SHOP.0), amount - GAS_FEE - FEE)));
+    assert_eq!(
+        local.paid(),
+        [1_300, 500].map(|amount| (smt_object::Address(SHOP.0), amount - GAS_FEE - FEE))
+    );
 }

@@ -33,7 +33,11 @@ pub fn key(user: u8) -> SpendingKey {
 }
 
 pub fn send(payee: u8, amount: u64) -> Order {
-    Order::Send { payee: key(payee).viewing_key().address(), amount: Amount(amount), memo: "for tea".into() }
+    Order::Send {
+        payee: key(payee).viewing_key().address(),
+        amount: Amount(amount),
+        memo: "for tea".into(),
+    }
 }
 
 pub fn withdraw(amount: u64) -> Order {
@@ -52,7 +56,10 @@ pub fn memo(user: u8, doublings: u8) -> String {
 
 /// Limits under which the price of storage doubles every 20 units.
 pub fn small_shard() -> Limits {
-    Limits { prices: Limits::PUBLIC.prices.map(|prices| Prices { units_max: 320, ..prices }), ..Limits::PUBLIC }
+    Limits {
+        prices: Limits::PUBLIC.prices.map(|prices| Prices { units_max: 320, ..prices }),
+        ..Limits::PUBLIC
+    }
 }
 
 /// A nullifier in a narrow range. Its zeros make the key of a row as long as it can be.
@@ -68,7 +75,8 @@ pub fn input<'a>(inputs: &'a mut Inputs, name: &str) -> &'a mut Vec<Field> {
     &mut inputs.0.iter_mut().find(|(found, _)| *found == name).unwrap().1
 }
 
-/// Has the same outcome as proving, in a fraction of the time: checks all constraints, and forges a proof of the claim that they give.
+/// Has the same outcome as proving, in a fraction of the time: checks all constraints, and forges a
+/// proof of the claim that they give.
 pub fn prove_quickly(draft: &Draft) -> Transfer {
     let signals = SOLVER.signals(&R1CS, &elements(&draft.inputs)).unwrap();
     assert_eq!(R1CS.violated(&signals), None);
@@ -95,22 +103,33 @@ impl World {
     /// Founds the pool of the shard's terms, and gives it so many units and its first gas.
     pub fn of(mut shard: Shard, units: u32) -> World {
         let arguments = shard.terms.to_arguments();
-        let address = shard.start(PROGRAM, RegistryMethod::Found, |program| (program, arguments.clone(), GUESTS_RATE));
-        assert_eq!(address, founded_address(ShardAddress::ROOT, &program_hash(), &arguments, GUESTS_RATE));
+        let address = shard.start(PROGRAM, RegistryMethod::Found, |program| {
+            (program, arguments.clone(), GUESTS_RATE)
+        });
+        assert_eq!(
+            address,
+            founded_address(ShardAddress::ROOT, &program_hash(), &arguments, GUESTS_RATE)
+        );
         World::at(shard, address, units)
     }
 
     pub fn at(mut shard: Shard, address: Address, units: u32) -> World {
         shard.fund(address, units);
         shard.buy_gas(address, FIRST_GAS);
-        let pool = Pool { address, terms: shard.terms.clone(), fee: shard.objects().limits().fee(), doublings: 0 };
+        let pool = Pool {
+            address,
+            terms: shard.terms.clone(),
+            fee: shard.objects().limits().fee(),
+            doublings: 0,
+        };
         let mut world = World { shard, pool };
         world.reprice(16);
         world
     }
 
     pub fn state<T: Data>(&self, key: &[u8]) -> T {
-        let entries = self.shard.objects().entries(&self.pool.address, &key[..key.len() - 1], 4_096);
+        let entries =
+            self.shard.objects().entries(&self.pool.address, &key[..key.len() - 1], 4_096);
         T::from_bytes(&entries.iter().find(|(found, _)| found == key).unwrap().1).unwrap()
     }
 
@@ -147,18 +166,24 @@ impl World {
             let (amount, number) = (spend.withdrawal.as_ref()?.amount, Seq(entry.payment.unwrap()));
             Some((number, PaymentId::of_message(&self.pool.address, number), amount))
         });
-        let paid = self.shard.sent.iter().filter(|credit| credit.payer == self.pool.address && credit.payee == SHOP);
+        let paid = self
+            .shard
+            .sent
+            .iter()
+            .filter(|credit| credit.payer == self.pool.address && credit.payee == SHOP);
         assert_eq!(
             Vec::from_iter(recorded),
             Vec::from_iter(paid.map(|credit| (credit.seq, credit.payment, credit.amount.0)))
         );
     }
 
-    /// From now on users pay the price of the unit that is so far ahead. A wallet looks 16 units ahead.
+    /// From now on users pay the price of the unit that is so far ahead. A wallet looks 16 units
+    /// ahead.
     pub fn reprice(&mut self, ahead: u32) {
         let Some(prices) = self.shard.objects().limits().prices else { return };
         let unit = (self.shard.objects().units_in_use() + ahead).min(prices.units_max - 1);
-        self.pool.doublings = (price_of(&prices, unit, 1).unwrap().0 / prices.unit_price.0).ilog2() as u8;
+        self.pool.doublings =
+            (price_of(&prices, unit, 1).unwrap().0 / prices.unit_price.0).ilog2() as u8;
     }
 
     /// Somebody else buys all the storage that is left.
@@ -166,7 +191,8 @@ impl World {
         self.shard.fund(self.shard.payer(), 99_999);
     }
 
-    /// A spend of the greatest length, under the root of the first entry. It is an exit unless it `makes_notes`.
+    /// A spend of the greatest length, under the root of the first entry. It is an exit unless it
+    /// `makes_notes`.
     pub fn longest(&self, nullifiers: [u64; 2], makes_notes: bool) -> Spend {
         let output = Output { note: [0x2f; 32], ciphertext: [0xff; _] };
         Spend {
@@ -175,7 +201,11 @@ impl World {
             doublings: self.pool.doublings,
             nullifiers: nullifiers.map(mark),
             outputs: makes_notes.then(|| [output.clone(), output]),
-            withdrawal: Some(Withdrawal { payee: smt_object::Address(SHOP.0), amount: 1 << 32, memo: "é".repeat(32) }),
+            withdrawal: Some(Withdrawal {
+                payee: smt_object::Address(SHOP.0),
+                amount: 1 << 32,
+                memo: "é".repeat(32),
+            }),
         }
     }
 
@@ -183,7 +213,11 @@ impl World {
         let (head, mut entries) = (self.head(), Vec::new());
         while entries.len() < head.entries as usize {
             let arguments = (entries.len() as u32,).to_bytes();
-            let page = self.shard.objects().query(&self.pool.address, ENTRIES, &arguments, 0, None).unwrap();
+            let page = self
+                .shard
+                .objects()
+                .query(&self.pool.address, ENTRIES, &arguments, 0, None)
+                .unwrap();
             assert!(page.fuel < MAX_FUEL / 2, "a page takes {} fuel", page.fuel);
             entries.extend(Vec::<Entry>::from_bytes(&page.outcome.unwrap()).unwrap());
         }
@@ -205,12 +239,23 @@ impl World {
         let is_taken = self.head().entries > entries;
         let paid = before - self.shard.balance(self.shard.payer());
         assert_eq!(paid, self.pool.fee.0 + if is_taken { amount } else { 0 });
-        if is_taken { Ok(()) } else { Err(outcome.err().map_or(String::new(), |failure| failure.kind)) }
+        if is_taken {
+            Ok(())
+        } else {
+            Err(outcome.err().map_or(String::new(), |failure| failure.kind))
+        }
     }
 
     pub fn draft(&self, user: u8, order: &Order) -> Result<Draft, DraftError> {
         let (log, key) = (self.log(), key(user));
-        Draft::new(&self.pool, &log, &key, &log.scan(&key.viewing_key()), order, self.shard.now_ms())
+        Draft::new(
+            &self.pool,
+            &log,
+            &key,
+            &log.scan(&key.viewing_key()),
+            order,
+            self.shard.now_ms(),
+        )
     }
 
     /// The error is the kind of the refusal.
@@ -222,9 +267,16 @@ impl World {
 
     /// The same without a cut, so its payments and purchases are still on their way.
     pub fn begin(&mut self, transfer: &Transfer) -> Result<(), String> {
-        let outcome = self.shard.begin_call(self.pool.address, TRANSFER, transfer.to_arguments(), TRANSFER_FUEL);
+        let outcome = self.shard.begin_call(
+            self.pool.address,
+            TRANSFER,
+            transfer.to_arguments(),
+            TRANSFER_FUEL,
+        );
         self.check_storage();
-        outcome.map(drop).map_err(|failure| if failure.kind.is_empty() { failure.text } else { failure.kind })
+        outcome
+            .map(drop)
+            .map_err(|failure| if failure.kind.is_empty() { failure.text } else { failure.kind })
     }
 
     /// Begins a spend with a forged proof. `log` has to reach its anchor.
@@ -240,10 +292,11 @@ impl World {
         self.log().status(transfer, self.shard.now_ms())
     }
 
-    /// The same pool in a native test, which can set its head and refuse its payments. There it can only take exits, because such a test's
-    /// registry does not answer `storage`.
+    /// The same pool in a native test, which can set its head and refuse its payments. There it can
+    /// only take exits, because such a test's registry does not answer `storage`.
     pub fn to_local(&self, head: &Head) -> (Local<smt_pool_program::Pool>, Pool) {
-        let mut local = Local::create(user(1), (self.pool.terms.clone(),)).unwrap().with_fee(self.pool.fee.0);
+        let mut local =
+            Local::create(user(1), (self.pool.terms.clone(),)).unwrap().with_fee(self.pool.fee.0);
         let state = self.shard.objects().entries(&self.pool.address, &[], usize::MAX);
         local.by_paying(user(1), head.shielded, |_| {
             state.iter().for_each(|(key, value)| host::write(key, value));

@@ -1,4 +1,5 @@
-//! Claims of one kind for themselves: points of G1, lines of a point of G2, the sum of a key's points.
+//! Claims of one kind for themselves: points of G1, lines of a point of G2, the sum of a key's
+//! points.
 
 use super::equation::{Opened, number, put};
 use super::random::Random;
@@ -9,7 +10,8 @@ use ark_ec::{AffineRepr as _, CurveGroup as _};
 use ark_ff::{AdditiveGroup as _, BigInt as Limbs, BigInteger as _, Field as _, PrimeField as _};
 use num_bigint::{BigInt, BigUint};
 use smt_zk::verifier::{
-    Claim, Closing, Comb, Equation, G1Points, Polynomial, Ring, Transcript, TwistLines, Weight, Word,
+    Claim, Closing, Comb, Equation, G1Points, Polynomial, Ring, Transcript, TwistLines, Weight,
+    Word,
 };
 
 /// A word near another, or one that somebody could mix up with it.
@@ -45,7 +47,10 @@ fn terms(words: &[Word]) -> Vec<Polynomial> {
 }
 
 fn opened<'a, C: Claim>(claim: &'a C, words: &'a [Word], terms: &[Polynomial]) -> Opened<'a> {
-    Opened { equation: claim.equation(words, terms), inputs: Box::new(|closing| claim.inputs(words, closing)) }
+    Opened {
+        equation: claim.equation(words, terms),
+        inputs: Box::new(|closing| claim.inputs(words, closing)),
+    }
 }
 
 /// What can be done to every claim. `words`: honest ones.
@@ -67,7 +72,9 @@ fn alter<C: Claim>(claim: &C, words: &[Word], kind: Kind, random: &mut Random) -
             opened(claim, &other, &terms(&other)).plain(kind, claim.holds(&other))
         }
         Kind::WordPlusR => {
-            let found = (0..words.len()).map(|j| (i + j) % words.len()).find_map(|j| Some((j, plus_r(&words[j])?)));
+            let found = (0..words.len())
+                .map(|j| (i + j) % words.len())
+                .find_map(|j| Some((j, plus_r(&words[j])?)));
             let Some((j, word)) = found else { return alter(claim, words, Kind::Word, random) };
             other[j] = word;
             opened(claim, &other, &terms(&other)).plain(kind, claim.holds(&other))
@@ -95,8 +102,8 @@ fn alter<C: Claim>(claim: &C, words: &[Word], kind: Kind, random: &mut Random) -
     }
 }
 
-/// Word i plus 2 p, which has 255 bits: the same class, the top limb outside its range. For claims whose words are all that
-/// they absorb.
+/// Word i plus 2 p, which has 255 bits: the same class, the top limb outside its range. For claims
+/// whose words are all that they absorb.
 fn wide<C: Claim>(claim: &C, words: &[Word], i: usize) -> Attempt {
     let value = BigUint::from(words[i].value()) + BigUint::from(Fq::MODULUS) * 2u8;
     let digits = value.to_u64_digits();
@@ -104,7 +111,8 @@ fn wide<C: Claim>(claim: &C, words: &[Word], i: usize) -> Attempt {
     let mut elements = Word::elements(words);
     elements[i] = Fr::from(value - (BigUint::from(spill) << 253u32));
     let power = Fr::from(2u8).pow([(i % 253) as u64]);
-    elements[words.len() + i / 253] += power * (Fr::from(spill) - Fr::from(words[i].limbs()[3] >> 61));
+    elements[words.len() + i / 253] +=
+        power * (Fr::from(spill) - Fr::from(words[i].limbs()[3] >> 61));
     let mut transcript = Transcript::new(C::TAG);
     transcript.absorb(&elements);
     let mut wide = terms(words);
@@ -120,8 +128,9 @@ fn wide<C: Claim>(claim: &C, words: &[Word], i: usize) -> Attempt {
     attempt
 }
 
-/// A lie at word i, and another word chosen when the multipliers are known, so that the sum of all relations is 0 with them. It
-/// would pass if that word were absorbed after they are drawn, or not at all.
+/// A lie at word i, and another word chosen when the multipliers are known, so that the sum of all
+/// relations is 0 with them. It would pass if that word were absorbed after they are drawn, or not
+/// at all.
 fn stale<C: Claim>(claim: &C, words: &[Word], i: usize, random: &mut Random) -> Attempt {
     let mut other = words.to_vec();
     other[i] = Word::from(words[i].value() + Fq::ONE);
@@ -135,13 +144,14 @@ fn stale<C: Claim>(claim: &C, words: &[Word], i: usize, random: &mut Random) -> 
         class(&equation.left(&drawn))
     };
     let start = random.below(words.len());
-    let solved = (0..words.len()).map(|j| (start + j) % words.len()).filter(|j| *j != i).find_map(|j| {
-        let value = other[j].value();
-        let [zero, one, two] = [0u8, 1, 2].map(|t| sum(j, value + Fq::from(t)));
-        let slope = one - zero;
-        let is_linear = two - one == slope;
-        Some((j, value - zero * slope.inverse().filter(|_| is_linear)?))
-    });
+    let solved =
+        (0..words.len()).map(|j| (start + j) % words.len()).filter(|j| *j != i).find_map(|j| {
+            let value = other[j].value();
+            let [zero, one, two] = [0u8, 1, 2].map(|t| sum(j, value + Fq::from(t)));
+            let slope = one - zero;
+            let is_linear = two - one == slope;
+            Some((j, value - zero * slope.inverse().filter(|_| is_linear)?))
+        });
     let (j, value) = solved.expect("some word stands in its relations once");
     other[j] = Word::from(value);
     if claim.holds(&other) {
@@ -166,7 +176,8 @@ impl Source for Points {
     }
 
     fn attempt(&self, kind: Kind, random: &mut Random) -> Attempt {
-        let [one, two] = [0; 2].map(|_| if random.below(16) == 0 { G1Affine::identity() } else { g1(random.fr()) });
+        let [one, two] = [0; 2]
+            .map(|_| if random.below(16) == 0 { G1Affine::identity() } else { g1(random.fr()) });
         let honest = [G1Points::words(&one), G1Points::words(&two)];
         if kind != Kind::Own {
             return alter(&G1Points, &honest.concat(), kind, random);
@@ -188,7 +199,8 @@ impl Source for Points {
     }
 }
 
-/// `g1-points-2` by an attacker who knows that the transcript leaves out word 2, U^2 of the first point.
+/// `g1-points-2` by an attacker who knows that the transcript leaves out word 2, U^2 of the first
+/// point.
 pub(crate) struct Unbound;
 
 impl Claim for Unbound {
@@ -248,7 +260,9 @@ impl Source for Lines {
             4 => lines([g2(random.fr()).x, b[1]]).map(|lines| claim.words_of(b, &lines)),
             // Of the twist, and not of the subgroup, which the whole loop alone looks at.
             _ => (0..64)
-                .find_map(|_| G2Affine::get_point_from_x_unchecked(Fq2::new(random.fq(), random.fq()), false))
+                .find_map(|_| {
+                    G2Affine::get_point_from_x_unchecked(Fq2::new(random.fq(), random.fq()), false)
+                })
                 .and_then(|point| claim.words(&point)),
         };
         let words = words.expect("no chord is vertical, but for one in 2^250");
@@ -264,7 +278,8 @@ pub(crate) struct Sums {
 
 impl Sums {
     pub(crate) fn new(columns: usize) -> Sums {
-        let ic = [31u64, 1_000_003].map(|k| (G1Affine::generator() * Fr::from(k).inverse().unwrap()).into_affine());
+        let ic = [31u64, 1_000_003]
+            .map(|k| (G1Affine::generator() * Fr::from(k).inverse().unwrap()).into_affine());
         Sums { columns, key: Comb::key(columns, ic).unwrap() }
     }
 
@@ -276,7 +291,8 @@ impl Sums {
 
     /// Some h, and the digits of any number that is it mod r.
     fn honest(&self, random: &mut Random) -> Comb {
-        let mut number = BigUint::from_slice(&[0; 8].map(|_| random.below(1 << 32) as u32)) | BigUint::from(1u8);
+        let mut number =
+            BigUint::from_slice(&[0; 8].map(|_| random.below(1 << 32) as u32)) | BigUint::from(1u8);
         number &= (BigUint::from(1u8) << (8 * self.columns)) - 1u8;
         Comb::new(self.columns, &self.key, &number, random.below(2) == 0).unwrap()
     }
@@ -318,7 +334,8 @@ impl Sums {
                 other.h += random.of(&[Fr::from(1u8), Fr::from(2u8), -Fr::from(2u8), any]);
                 plain(&other, words, false)
             }
-            // 0, 1 -> 2, 0: the same number and pack, and the sums of what the tables have outside their entries.
+            // 0, 1 -> 2, 0: the same number and pack, and the sums of what the tables have outside
+            // their entries.
             2 => {
                 let Some(at) = other.bits.windows(2).position(|pair| pair == [0, 1]) else {
                     return plain(&honest, words, true);
@@ -329,10 +346,13 @@ impl Sums {
             }
             // The slope of another line, and the sums on from where it leads.
             3 => {
-                let slopes = (0..self.columns).flat_map(|i| [8 * i, 8 * i + 2, 8 * i + 5]).chain([8 * self.columns]);
+                let slopes = (0..self.columns)
+                    .flat_map(|i| [8 * i, 8 * i + 2, 8 * i + 5])
+                    .chain([8 * self.columns]);
                 let at = random.of(&slopes.collect::<Vec<_>>());
                 let by = random.fq();
-                let bent = honest.words_from(|i, slope| if i == at { Some(slope? + by) } else { slope });
+                let bent =
+                    honest.words_from(|i, slope| if i == at { Some(slope? + by) } else { slope });
                 plain(&honest, &bent.unwrap(), true)
             }
             // Another key, and its sums: the digest is another one.

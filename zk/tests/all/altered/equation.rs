@@ -28,7 +28,8 @@ pub(crate) fn other_number(number: &Limbs<4>) -> Option<Limbs<4>> {
 }
 
 impl Opened<'_> {
-    /// Everything as it is, with hints that close it, or come nearest. `may_hold`: nothing beside the equation is against it.
+    /// Everything as it is, with hints that close it, or come nearest. `may_hold`: nothing beside
+    /// the equation is against it.
     pub(crate) fn plain(mut self, kind: Kind, may_hold: bool) -> Attempt {
         let drawn = self.equation.draw();
         let closing = self.equation.close_with(&drawn);
@@ -69,7 +70,10 @@ impl Opened<'_> {
         match kind {
             Kind::BitOfTwo => {
                 let attempt = Attempt::new(kind, (self.inputs)(&closing), false);
-                return Attempt { bits: Bits::Two(random.below(1 << 30), random.below(254)), ..attempt };
+                return Attempt {
+                    bits: Bits::Two(random.below(1 << 30), random.below(254)),
+                    ..attempt
+                };
             }
             Kind::Quotient => {
                 let i = random.below(16);
@@ -85,8 +89,8 @@ impl Opened<'_> {
                 let any = random.fr();
                 closing.y = random.of(&[closing.y + Fr::from(1u8), -closing.y, any]);
             }
-            // k_i + 2^64, k_(i+1) - 1 with one pack: y stays, and C can follow, since (2^64 - Y^2) p(Y) is
-            // (Y - 2^32) (-(Y + 2^32) p(Y)).
+            // k_i + 2^64, k_(i+1) - 1 with one pack: y stays, and C can follow, since (2^64 - Y^2)
+            // p(Y) is (Y - 2^32) (-(Y + 2^32) p(Y)).
             Kind::QuotientLimbs => {
                 let i = random.of(&[0usize, 1, 3, 4, 6, 7, 9, 10, 12, 13]);
                 let p = Polynomial::word(&Word::new(Fq::MODULUS.0).unwrap());
@@ -109,7 +113,8 @@ impl Opened<'_> {
         Attempt::new(kind, inputs, false)
     }
 
-    /// A false claim with carries that are any field elements: k with the left side = k p mod r, and C by division in Fr.
+    /// A false claim with carries that are any field elements: k with the left side = k p mod r,
+    /// and C by division in Fr.
     pub(crate) fn wrap(mut self) -> Attempt {
         let drawn = self.equation.draw();
         let left = self.equation.left(&drawn);

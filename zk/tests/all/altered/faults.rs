@@ -90,12 +90,16 @@ impl Constraints {
 
     /// The constraints of this kind.
     pub(crate) fn find(&self, is: impl Fn(&[Form; 3]) -> bool) -> Vec<usize> {
-        (0..self.constraints.len()).filter(|constraint| is(&self.constraints[*constraint])).collect()
+        (0..self.constraints.len())
+            .filter(|constraint| is(&self.constraints[*constraint]))
+            .collect()
     }
 
     /// The signal stands in no constraint but this one.
     pub(crate) fn unbind(&mut self, signal: u32, keep: usize) {
-        for (_, forms) in self.constraints.iter_mut().enumerate().filter(|(constraint, _)| *constraint != keep) {
+        for (_, forms) in
+            self.constraints.iter_mut().enumerate().filter(|(constraint, _)| *constraint != keep)
+        {
             for form in forms {
                 form.retain(|(other, _)| *other != signal);
             }
@@ -109,8 +113,12 @@ impl Constraints {
         // The sum has factors +-2, +-4, ...: the next power of two has the sign of these.
         let top = |form: &Form| {
             let of = |sign: Fr| {
-                let powers = form.iter().filter(|(signal, _)| *signal != 0).map(|(_, factor)| *factor * sign);
-                let powers = powers.filter(|factor| factor.into_bigint().num_bits() < 250 && *factor != Fr::ONE);
+                let powers = form
+                    .iter()
+                    .filter(|(signal, _)| *signal != 0)
+                    .map(|(_, factor)| *factor * sign);
+                let powers = powers
+                    .filter(|factor| factor.into_bigint().num_bits() < 250 && *factor != Fr::ONE);
                 powers.max().map(|power| power.double() * sign)
             };
             of(Fr::ONE).or_else(|| of(-Fr::ONE)).unwrap()

@@ -19,7 +19,8 @@ pub(crate) struct Instance<'a> {
     /// Where signals come from, if from other constraints.
     sound: Option<R1cs>,
     solver: Solver,
-    /// Constraints that give no signal; the last one that was against an attempt is looked at first.
+    /// Constraints that give no signal; the last one that was against an attempt is looked at
+    /// first.
     checks: Vec<usize>,
     last: AtomicUsize,
     /// How many numbers are taken apart.
@@ -27,7 +28,8 @@ pub(crate) struct Instance<'a> {
     pub(crate) source: &'a dyn Source,
 }
 
-/// The constraints of an instance, if they are those that `circuits/hashes.json` names: from `SMT_CIRCUITS`, or as committed.
+/// The constraints of an instance, if they are those that `circuits/hashes.json` names: from
+/// `SMT_CIRCUITS`, or as committed.
 pub(crate) fn file(name: &str) -> Vec<u8> {
     let circuits = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../circuits");
     let bytes = match std::env::var_os("SMT_CIRCUITS") {
@@ -53,11 +55,13 @@ pub(crate) fn file(name: &str) -> Vec<u8> {
 impl<'a> Instance<'a> {
     pub(crate) fn new(name: &'static str, bytes: &[u8], source: &'a dyn Source) -> Instance<'a> {
         let r1cs = R1cs::read(bytes).unwrap();
-        let solver = Solver::new(&r1cs).unwrap_or_else(|| panic!("{name}: no constraint gives some signal"));
+        let solver =
+            Solver::new(&r1cs).unwrap_or_else(|| panic!("{name}: no constraint gives some signal"));
         Instance::with_solver(name, r1cs, None, solver, source)
     }
 
-    /// Faulty constraints. Signals come from them, or from the sound ones where these leave some open.
+    /// Faulty constraints. Signals come from them, or from the sound ones where these leave some
+    /// open.
     pub(crate) fn faulty(
         name: &'static str,
         sound: &Constraints,
@@ -81,10 +85,21 @@ impl<'a> Instance<'a> {
         source: &'a dyn Source,
     ) -> Instance<'a> {
         let checks = solver.checks(&r1cs);
-        let mut out = Instance { name, r1cs, sound, solver, checks, last: AtomicUsize::new(0), numbers: 0, source };
+        let mut out = Instance {
+            name,
+            r1cs,
+            sound,
+            solver,
+            checks,
+            last: AtomicUsize::new(0),
+            numbers: 0,
+            source,
+        };
         let honest = source.attempt(Kind::Honest, &mut Random::new(0, name, 0));
         let mut numbers = 0;
-        out.solver.signals_with(out.solved(), &out.inputs(&honest), &mut |_, _| numbers += 1).unwrap();
+        out.solver
+            .signals_with(out.solved(), &out.inputs(&honest), &mut |_, _| numbers += 1)
+            .unwrap();
         out.numbers = numbers;
         out
     }
@@ -143,18 +158,25 @@ impl<'a> Instance<'a> {
     /// All constraints against an attempt.
     pub(crate) fn against(&self, attempt: &Attempt) -> Vec<usize> {
         let signals = self.signals(attempt);
-        (0..self.r1cs.constraints()).filter(|constraint| !self.r1cs.holds(*constraint, &signals)).collect()
+        (0..self.r1cs.constraints())
+            .filter(|constraint| !self.r1cs.holds(*constraint, &signals))
+            .collect()
     }
 
     /// What circom's own witness program says of an attempt, where it is compiled.
     pub(crate) fn by_program(&self, attempt: &Attempt) -> String {
         let folder = std::env::var("SMT_CIRCUITS").unwrap_or_default();
         let file = std::path::Path::new(&folder).join(format!("{}.wasm", self.name));
-        let Ok(bytes) = std::fs::read(&file) else { return format!("there is no {}", file.display()) };
-        match smt_zk::WitnessProgram::read(&bytes).and_then(|program| program.signals(&attempt.inputs)) {
+        let Ok(bytes) = std::fs::read(&file) else {
+            return format!("there is no {}", file.display());
+        };
+        match smt_zk::WitnessProgram::read(&bytes)
+            .and_then(|program| program.signals(&attempt.inputs))
+        {
             Ok(signals) => {
-                let against =
-                    (0..self.r1cs.constraints()).filter(|constraint| !self.r1cs.holds(*constraint, &signals)).count();
+                let against = (0..self.r1cs.constraints())
+                    .filter(|constraint| !self.r1cs.holds(*constraint, &signals))
+                    .count();
                 format!("a witness that {against} constraints are against")
             }
             Err(error) => error.to_string(),
@@ -178,7 +200,8 @@ impl<'a> Instance<'a> {
     }
 }
 
-/// The first pair x, 1 from an index on becomes x + 2, 0: the same sum, also within the 15 bits of a multiplier's coefficient.
+/// The first pair x, 1 from an index on becomes x + 2, 0: the same sum, also within the 15 bits of
+/// a multiplier's coefficient.
 fn two(bits: &mut [Fr], from: usize) {
     let count = bits.len() - 1;
     let pair = (0..count)

@@ -1,4 +1,5 @@
-//! Do the attempts see anything? One kind of constraint after another is forgotten or weakened, and some attempt must be accepted then.
+//! Do the attempts see anything? One kind of constraint after another is forgotten or weakened, and
+//! some attempt must be accepted then.
 
 use super::claims::{Points, Sums, Unbound};
 use super::faults::{Constraints, is_bit};
@@ -19,7 +20,8 @@ fn against(instance: &Instance, kind: Kind, is: impl Fn(usize) -> bool) -> Vec<u
     constraints.filter(|constraint| is(*constraint)).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
-/// Asserts that some false attempt is accepted with this fault, of those that the sound constraints are asked about too.
+/// Asserts that some false attempt is accepted with this fault, of those that the sound constraints
+/// are asked about too.
 fn is_seen(
     name: &'static str,
     what: &str,
@@ -34,7 +36,8 @@ fn is_seen(
         let attempt = instance.attempt(0, index);
         (!attempt.is_true && instance.accepts(&attempt)).then_some((index, attempt.kind))
     });
-    let (index, kind) = found.unwrap_or_else(|| panic!("{name}: nothing sees that this is missing: {what}"));
+    let (index, kind) =
+        found.unwrap_or_else(|| panic!("{name}: nothing sees that this is missing: {what}"));
     println!("{name} without '{what}': accepts attempt {index}, {kind:?}");
 }
 
@@ -53,7 +56,8 @@ fn forgotten_rows_and_weaker_bounds_are_seen() {
     let name = "g1-points-2";
     let bytes = file(name);
     let (sound, instance) = (Constraints::read(&bytes), Instance::new(name, &bytes, &Points));
-    let stop = |kind| against(&instance, kind, |constraint| !is_bit(&sound.constraints[constraint]));
+    let stop =
+        |kind| against(&instance, kind, |constraint| !is_bit(&sound.constraints[constraint]));
     assert_eq!(stop(Kind::Word).len(), 1, "one constraint is against all false claims");
     is_seen(name, "the equation", &sound, &Points, forget(stop(Kind::Word)));
     is_seen(name, "y is the transcript's", &sound, &Points, forget(stop(Kind::Point)));
@@ -62,19 +66,29 @@ fn forgotten_rows_and_weaker_bounds_are_seen() {
     is_seen(name, "limbs of k have 64 bits", &sound, &Points, forget(stop(Kind::QuotientLimbs)));
     is_seen(name, "and not 65", &sound, &Points, widen(stop(Kind::QuotientLimbs)));
     is_seen(name, "carries have a range", &sound, &Points, forget(stop(Kind::WideCarries)));
-    is_seen(name, "challenges are canonical", &sound, &Points, forget(stop(Kind::OtherDecomposition)));
+    is_seen(
+        name,
+        "challenges are canonical",
+        &sound,
+        &Points,
+        forget(stop(Kind::OtherDecomposition)),
+    );
     is_seen(name, "bits are bits", &sound, &Points, forget(sound.find(is_bit)));
 
     // A product that nothing asks for: the constraint is gone that has it, and another has it once.
-    let uses =
-        |signal: u32| sound.find(|constraint| constraint.iter().flatten().any(|(other, _)| *other == signal)).len();
+    let uses = |signal: u32| {
+        sound
+            .find(|constraint| constraint.iter().flatten().any(|(other, _)| *other == signal))
+            .len()
+    };
     let y = sound.inputs().end - 1;
     let powers = sound.find(|[a, b, c]| {
         let is_power = a.len() == 1 && b.len() == 1 && c.len() == 1 && (a[0].0 == y || b[0].0 == y);
         is_power && uses(c[0].0) == 2
     });
     is_seen(name, "the last power of y", &sound, &Points, forget(powers));
-    // U U and V V of both points: squares that a relation compares with another signal. Those of the transcript are multiplied on.
+    // U U and V V of both points: squares that a relation compares with another signal. Those of
+    // the transcript are multiplied on.
     let compared: BTreeSet<u32> = sound
         .constraints
         .iter()
@@ -82,20 +96,32 @@ fn forgotten_rows_and_weaker_bounds_are_seen() {
         .flat_map(|[a, ..]| a.iter().map(|(signal, _)| *signal))
         .collect();
     let squares = sound.find(|[a, b, c]| {
-        a.len() == 1 && b.len() == 1 && c.len() == 1 && a[0].0 == b[0].0 && compared.contains(&c[0].0)
+        a.len() == 1
+            && b.len() == 1
+            && c.len() == 1
+            && a[0].0 == b[0].0
+            && compared.contains(&c[0].0)
     });
     assert_eq!(squares.len(), 4);
     is_seen(name, "U U is a product", &sound, &Points, forget(squares[..1].to_vec()));
     // The linear constraint that has all limbs of word 2 has its pack too.
     let limbs = sound.inputs().start + 8..sound.inputs().start + 12;
     let packs = sound.find(|[a, b, c]| {
-        a.is_empty() && b.is_empty() && limbs.clone().all(|limb| c.iter().any(|(signal, _)| *signal == limb))
+        a.is_empty()
+            && b.is_empty()
+            && limbs.clone().all(|limb| c.iter().any(|(signal, _)| *signal == limb))
     });
-    let bits: BTreeSet<u32> =
-        sound.find(is_bit).iter().map(|constraint| sound.constraints[*constraint][0][0].0).collect();
+    let bits: BTreeSet<u32> = sound
+        .find(is_bit)
+        .iter()
+        .map(|constraint| sound.constraints[*constraint][0][0].0)
+        .collect();
     let is_pack = |signal: &u32| !limbs.contains(signal) && !bits.contains(signal);
-    let pack = sound.constraints[packs[0]][2].iter().map(|(signal, _)| *signal).find(is_pack).unwrap();
-    is_seen(name, "a word is in the transcript", &sound, &Unbound, |faulty| faulty.unbind(pack, packs[0]));
+    let pack =
+        sound.constraints[packs[0]][2].iter().map(|(signal, _)| *signal).find(is_pack).unwrap();
+    is_seen(name, "a word is in the transcript", &sound, &Unbound, |faulty| {
+        faulty.unbind(pack, packs[0])
+    });
 }
 
 #[test]
@@ -103,10 +129,12 @@ fn forgotten_digits_are_seen() {
     let (name, source) = ("comb-2", Sums::new(2));
     let bytes = file(name);
     let (sound, instance) = (Constraints::read(&bytes), Instance::new(name, &bytes, &source));
-    let linear = against(&instance, Kind::Own, |constraint| sound.constraints[constraint][0].is_empty());
+    let linear =
+        against(&instance, Kind::Own, |constraint| sound.constraints[constraint][0].is_empty());
     is_seen(name, "digits are those of h", &sound, &source, forget(linear));
-    let digits = sound
-        .find(|constraint| is_bit(constraint) && sound.inputs().contains(&constraint[0][0].0.max(constraint[1][0].0)));
+    let digits = sound.find(|constraint| {
+        is_bit(constraint) && sound.inputs().contains(&constraint[0][0].0.max(constraint[1][0].0))
+    });
     assert_eq!(digits.len(), 16);
     is_seen(name, "digits are 0 or 1", &sound, &source, forget(digits));
 }

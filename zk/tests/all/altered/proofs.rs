@@ -1,4 +1,5 @@
-//! Whole verifications: of few steps (`verifier-2`), and in the circuits that networks are proven with.
+//! Whole verifications: of few steps (`verifier-2`), and in the circuits that networks are proven
+//! with.
 
 use super::claims::{class, move_limb, near, plus_r};
 use super::equation::{Opened, other_number, put};
@@ -11,7 +12,9 @@ use ark_ff::{AdditiveGroup as _, BigInt as Limbs, Field as _, PrimeField as _};
 use num_bigint::BigUint;
 use smt_types::crypto::Field;
 use smt_zk::Inputs;
-use smt_zk::verifier::{Attacker, Closing, Equation, Polynomial, Section, Shape, Verification, Word};
+use smt_zk::verifier::{
+    Attacker, Closing, Equation, Polynomial, Section, Shape, Verification, Word,
+};
 
 /// The name of a section's input.
 const SECTIONS: [(Section, &str); 3] =
@@ -60,7 +63,9 @@ pub(crate) struct Proofs {
 
 fn counts(verification: &Verification) -> [usize; 3] {
     let inputs = verification.inputs();
-    SECTIONS.map(|(_, name)| inputs.0.iter().find(|(other, _)| *other == name).map_or(0, |(_, limbs)| limbs.len() / 4))
+    SECTIONS.map(|(_, name)| {
+        inputs.0.iter().find(|(other, _)| *other == name).map_or(0, |(_, limbs)| limbs.len() / 4)
+    })
 }
 
 impl Proofs {
@@ -70,14 +75,17 @@ impl Proofs {
         let key = shape.key(&trapdoor.key()).unwrap();
         let h = Fr::from(12345u64);
         let make = |salt, factor| {
-            Verification::of_few(&shape, &key, &trapdoor.prove(Fr::ONE, salt), h, factor).expect("no point at infinity")
+            Verification::of_few(&shape, &key, &trapdoor.prove(Fr::ONE, salt), h, factor)
+                .expect("no point at infinity")
         };
         let before = Inputs(vec![("h", vec![Field::from_ark(&h)]), ("base", vec![Field::ZERO])]);
         let honest = vec![make(4, [0, 0]), make(5, [1, 0]), make(6, [0, 1])];
         Proofs {
             counts: counts(&honest[0]),
             honest,
-            others: [[1, 1], [2, 0], [0, 2], [-1, 0]].map(|factor| (make(7, factor), false)).to_vec(),
+            others: [[1, 1], [2, 0], [0, 2], [-1, 0]]
+                .map(|factor| (make(7, factor), false))
+                .to_vec(),
             roots: shape.roots(),
             names: before.0.iter().map(|(name, _)| *name).chain(OWN).collect(),
             before,
@@ -107,7 +115,11 @@ impl Proofs {
             .map(|proof| (Verification::of_invalid(&shape, &key, proof, h).unwrap(), false))
             .collect();
         // c is one of three: nothing depends on which.
-        others.extend([(turned(root(9)), true), (turned(root(1)), false), (turned(root(3)), false)]);
+        others.extend([
+            (turned(root(9)), true),
+            (turned(root(1)), false),
+            (turned(root(3)), false),
+        ]);
         let (before, names) = (Inputs::default(), OWN.to_vec());
         let honest = vec![Verification::new(&shape, &key, &proof, h).unwrap()];
         Proofs { counts: counts(&honest[0]), honest, others, roots: shape.roots(), before, names }
@@ -123,13 +135,15 @@ impl Proofs {
         Opened { equation, inputs: Box::new(inputs) }
     }
 
-    /// A lie at a word, with the last value at z chosen when the multipliers are known, or Q when z is.
+    /// A lie at a word, with the last value at z chosen when the multipliers are known, or Q when z
+    /// is.
     fn stale(&self, honest: &Verification, random: &mut Random) -> Attempt {
         let lie = (Section::Points, self.roots + random.below(24));
         let plan = |change: (Section, usize, Fq), z: Option<Limbs<4>>| Plan {
             word: Some(Box::new(move |section, index, word| {
                 let by = if (section, index) == lie { Fq::ONE } else { Fq::ZERO };
-                let more = if (section, index) == (change.0, change.1) { change.2 } else { Fq::ZERO };
+                let more =
+                    if (section, index) == (change.0, change.1) { change.2 } else { Fq::ZERO };
                 if by + more == Fq::ZERO { word } else { Word::from(word.value() + by + more) }
             })),
             challenge: Some(Box::new(move |section, honest| match z {
@@ -158,7 +172,11 @@ impl Proofs {
             let by = rest * modulus.inverse().unwrap();
             let opened = self.opened(honest, plan((Section::Quotient, 0, by), Some(z)));
             let drawn = opened.equation.clone().draw();
-            assert_eq!(class(&opened.equation.left(&drawn)), Fq::ZERO, "with the old z all is true");
+            assert_eq!(
+                class(&opened.equation.left(&drawn)),
+                Fq::ZERO,
+                "with the old z all is true"
+            );
             return opened.stale(Kind::Stale, &drawn);
         }
         let by = |by: Fq| plan((Section::Values, self.counts[2] - 1, by), None);
@@ -188,18 +206,26 @@ impl Source for Proofs {
             let word = |of: Section, at: usize, word: Word| {
                 if (of, at) == (section, index) { change(word, random) } else { word }
             };
-            self.opened(honest, Plan { word: Some(Box::new(word)), ..Plan::default() }).plain(kind, true)
+            self.opened(honest, Plan { word: Some(Box::new(word)), ..Plan::default() })
+                .plain(kind, true)
         };
         match kind {
             Kind::Honest => self.opened(honest, Plan::default()).plain(kind, true),
             Kind::Representative => {
                 let word = |_: Section, _: usize, word: Word| {
-                    if random.below(2) == 0 { word.other_representative().unwrap_or(word) } else { word }
+                    if random.below(2) == 0 {
+                        word.other_representative().unwrap_or(word)
+                    } else {
+                        word
+                    }
                 };
-                self.opened(honest, Plan { word: Some(Box::new(word)), ..Plan::default() }).plain(kind, true)
+                self.opened(honest, Plan { word: Some(Box::new(word)), ..Plan::default() })
+                    .plain(kind, true)
             }
             Kind::Word => alone(&|word, random| near(&word, random), random),
-            Kind::WordPlusR => alone(&|word, random| plus_r(&word).unwrap_or_else(|| near(&word, random)), random),
+            Kind::WordPlusR => {
+                alone(&|word, random| plus_r(&word).unwrap_or_else(|| near(&word, random)), random)
+            }
             Kind::WordLimbs | Kind::WideWord => {
                 let limb = random.below(3);
                 let plan = Plan { limb: Some((section, index, limb)), ..Plan::default() };
@@ -213,11 +239,16 @@ impl Source for Proofs {
             Kind::Stale => self.stale(honest, random),
             Kind::WideCarries => {
                 let word = |of: Section, at: usize, word: Word| {
-                    if (of, at) == (section, index) { Word::from(word.value() + Fq::ONE) } else { word }
+                    if (of, at) == (section, index) {
+                        Word::from(word.value() + Fq::ONE)
+                    } else {
+                        word
+                    }
                 };
                 self.opened(honest, Plan { word: Some(Box::new(word)), ..Plan::default() }).wrap()
             }
-            // Of what is drawn before the equation; the equation's own are altered as of every claim.
+            // Of what is drawn before the equation; the equation's own are altered as of every
+            // claim.
             Kind::OtherDecomposition if random.below(2) == 0 => {
                 let mut other = None;
                 let challenge = |_: Section, honest: Limbs<4>| match other_number(&honest) {
@@ -227,7 +258,10 @@ impl Source for Proofs {
                     }
                     _ => honest,
                 };
-                let opened = self.opened(honest, Plan { challenge: Some(Box::new(challenge)), ..Plan::default() });
+                let opened = self.opened(
+                    honest,
+                    Plan { challenge: Some(Box::new(challenge)), ..Plan::default() },
+                );
                 let attempt = opened.plain(kind, other.is_none());
                 let bits = other.map_or(Bits::Own, |(honest, other)| Bits::Spell(honest, other));
                 Attempt { bits, ..attempt }
@@ -235,9 +269,14 @@ impl Source for Proofs {
             Kind::Own if random.below(4) == 0 => {
                 // Then every value of the loop is 0 too, and c c' = 1 alone is against it.
                 let word = |of: Section, at: usize, word: Word| {
-                    if of == Section::Points && at >= self.roots { Word::from(Fq::ZERO) } else { word }
+                    if of == Section::Points && at >= self.roots {
+                        Word::from(Fq::ZERO)
+                    } else {
+                        word
+                    }
                 };
-                self.opened(honest, Plan { word: Some(Box::new(word)), ..Plan::default() }).plain(kind, true)
+                self.opened(honest, Plan { word: Some(Box::new(word)), ..Plan::default() })
+                    .plain(kind, true)
             }
             Kind::Own => {
                 let (other, is_true) = &self.others[random.below(self.others.len())];

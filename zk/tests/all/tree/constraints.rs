@@ -1,4 +1,5 @@
-//! The whole circuits as second judges. For a false case they get the inputs that an attacker would try.
+//! The whole circuits as second judges. For a false case they get the inputs that an attacker would
+//! try.
 
 use crate::common::Network;
 use ark_bn254::Bn254;
@@ -25,26 +26,44 @@ pub(super) struct Circuit {
 impl Circuit {
     fn open(name: &'static str) -> Option<Circuit> {
         std::env::var_os("SMT_CONSTRAINTS")?;
-        let folder = std::env::var_os("SMT_CIRCUITS").expect("SMT_CIRCUITS names the compiled circuits");
+        let folder =
+            std::env::var_os("SMT_CIRCUITS").expect("SMT_CIRCUITS names the compiled circuits");
         let r1cs = artefacts::r1cs(folder.as_ref(), name).unwrap();
-        Some(Circuit { name, solver: Solver::new(&r1cs).expect("the solver knows all hints"), r1cs })
+        Some(Circuit {
+            name,
+            solver: Solver::new(&r1cs).expect("the solver knows all hints"),
+            r1cs,
+        })
     }
 
     /// The hash of the claim, if all constraints hold.
     pub(super) fn output(&self, inputs: &Inputs) -> Option<Field> {
         let elements: Vec<_> = inputs.elements().iter().map(Field::to_ark).collect();
-        let signals = self.solver.signals(&self.r1cs, &elements).expect("as many inputs as the circuit has");
+        let signals =
+            self.solver.signals(&self.r1cs, &elements).expect("as many inputs as the circuit has");
         let violated = self.r1cs.violated(&signals);
-        eprintln!("{}: {}", self.name, violated.map_or("holds".to_owned(), |row| format!("violates row {row}")));
+        eprintln!(
+            "{}: {}",
+            self.name,
+            violated.map_or("holds".to_owned(), |row| format!("violates row {row}"))
+        );
         violated.is_none().then(|| Field::from_ark(&signals[1]))
     }
 
-    fn judge(&self, network: &Network, native: Result<Statement, StatementError>, attempt: &Inputs) {
+    fn judge(
+        &self,
+        network: &Network,
+        native: Result<Statement, StatementError>,
+        attempt: &Inputs,
+    ) {
         let output = self.output(attempt);
         match native {
             Ok(statement) => {
                 // So a false case does not fail merely because the attacker is clumsy.
-                assert!(statement.inputs == *attempt, "the attacker's inputs for a true case are not the prover's");
+                assert!(
+                    statement.inputs == *attempt,
+                    "the attacker's inputs for a true case are not the prover's"
+                );
                 assert_eq!(output, Some(network.keys.public_input(&statement.claim)));
             }
             Err(error) => assert_eq!(output, None, "the constraints hold although {error}"),
@@ -61,14 +80,17 @@ pub(super) fn judge_step(network: &Network, step: &Step) {
     };
     let Some(circuit) = &**circuit else { return };
     let mut attempt = step.body(keys, &unchecked_claim(network, step)).unwrap();
-    attempt.0.push(("hint", hints(network, keys.key(step.triangle).unwrap(), step.previous.as_ref())));
+    attempt
+        .0
+        .push(("hint", hints(network, keys.key(step.triangle).unwrap(), step.previous.as_ref())));
     circuit.judge(network, step.statement(keys), &attempt);
 }
 
 pub(super) fn judge_join(network: &Network, join: &Join) {
     let Some(circuit) = &*JOIN else { return };
     let keys = &network.keys;
-    let of_child = |child: &TriangleProof| hints(network, keys.key(child.triangle).unwrap(), Some(child));
+    let of_child =
+        |child: &TriangleProof| hints(network, keys.key(child.triangle).unwrap(), Some(child));
     let mut attempt = join.body(keys);
     attempt.0.push(("hint", join.children.iter().flat_map(of_child).collect()));
     circuit.judge(network, join.statement(keys), &attempt);
@@ -77,15 +99,28 @@ pub(super) fn judge_join(network: &Network, join: &Join) {
 /// The claim of a `Step` in which money in flight may be negative.
 fn unchecked_claim(network: &Network, step: &Step) -> Claim {
     let (tiling, headers) = (network.keys.tiling(), step.headers());
-    let origin = step.previous.as_ref().map_or(root_over(&step.old).unwrap(), |previous| previous.claim.origin);
+    let origin = step
+        .previous
+        .as_ref()
+        .map_or(root_over(&step.old).unwrap(), |previous| previous.claim.origin);
     let claim = Claim::of_headers(tiling, origin, &headers, false).unwrap();
-    let inside = headers.iter().flat_map(|header| &header.levels.levels[tiling.step_level().into()..]);
+    let inside =
+        headers.iter().flat_map(|header| &header.levels.levels[tiling.step_level().into()..]);
     let received: u128 = inside.flatten().map(|entry| entry.received).sum();
-    if step.balanced { Claim { balanced: true, money: claim.money - received, ..claim } } else { claim }
+    if step.balanced {
+        Claim { balanced: true, money: claim.money - received, ..claim }
+    } else {
+        claim
+    }
 }
 
-/// The hints for a proof under any key. For an invalid proof they come as near to a witness as they can.
-pub(super) fn hints(network: &Network, key: &VerifyingKey<Bn254>, proof: Option<&TriangleProof>) -> Vec<Field> {
+/// The hints for a proof under any key. For an invalid proof they come as near to a witness as they
+/// can.
+pub(super) fn hints(
+    network: &Network,
+    key: &VerifyingKey<Bn254>,
+    proof: Option<&TriangleProof>,
+) -> Vec<Field> {
     let shape = Shape::whole();
     let words = shape.key(key).unwrap();
     let verification = match proof {

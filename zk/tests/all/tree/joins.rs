@@ -1,6 +1,7 @@
 //! Several triangles: the money between them, and which proofs can be joined.
 //!
-//! Without `SMT_CONSTRAINTS`, only the native check judges these cases. The suite `circuits` repeats them with the constraints.
+//! Without `SMT_CONSTRAINTS`, only the native check judges these cases. The suite `circuits`
+//! repeats them with the constraints.
 
 use super::constraints::{JOIN, hints, with};
 use super::steps::with_header;
@@ -14,8 +15,8 @@ use smt_zk::{Join, Statement, StatementError, Step};
 
 const FUNDS: u64 = 1000;
 
-/// 81 shards. Shard 80 has paid 10 units to shard 3, which has received them by way of shard 26. The 4 units that it has paid to shard 4 since
-/// are in flight to that relay.
+/// 81 shards. Shard 80 has paid 10 units to shard 3, which has received them by way of shard 26.
+/// The 4 units that it has paid to shard 4 since are in flight to that relay.
 fn paid() -> Network {
     let mut network = Network::new(4, 3, FUNDS);
     network.cut(80, &[(3, 10)], &[]);
@@ -45,7 +46,8 @@ fn one_changed_triangle_of_nine_takes_one_step_and_two_joins() {
     }
     network.cut(165, &[(3, 4)], &[]);
     let (before, mut nine) = (network.first_steps().remove(0), first_proofs(&network));
-    let mut three: Vec<_> = nine.chunks(3).map(|children| join(&network, children).unwrap()).collect();
+    let mut three: Vec<_> =
+        nine.chunks(3).map(|children| join(&network, children).unwrap()).collect();
     assert!(convinces(&network, &join(&network, &three).unwrap()));
     assert!(three.iter().all(|proof| proof.claim.conserves(81 * u128::from(FUNDS))));
 
@@ -105,7 +107,10 @@ fn triangles_cannot_be_exchanged_or_doubled() {
     let honest = children(&network);
     for order in [[0, 2, 1], [0, 1, 1]] {
         let mut children = order.map(|index| honest[index].clone());
-        assert_eq!(Join { children: children.clone() }.check(&network.keys), Err(StatementError::Siblings));
+        assert_eq!(
+            Join { children: children.clone() }.check(&network.keys),
+            Err(StatementError::Siblings)
+        );
         for (child, place) in children.iter_mut().zip(&honest) {
             child.triangle = place.triangle;
         }
@@ -123,11 +128,15 @@ fn each_child_is_proven_under_the_key_of_its_circuit() {
         let mut children = honest.children.clone();
         let TriangleProof { triangle, claim, .. } = children[index].clone();
         let proof = trapdoor.prove(network.keys.public_input(&claim).to_ark(), 1);
-        children[index] = Statement { triangle, claim, inputs: Default::default() }.with_proof(&proof);
+        children[index] =
+            Statement { triangle, claim, inputs: Default::default() }.with_proof(&proof);
         assert_eq!(join(&network, &children), Err(StatementError::Proof(triangle)));
         if let Some(circuit) = &*JOIN {
             let hints = hints(&network, &trapdoor.key(), Some(&children[index]));
-            assert_eq!(circuit.output(&with(&statement.inputs, "hint", index * hints.len(), &hints)), None);
+            assert_eq!(
+                circuit.output(&with(&statement.inputs, "hint", index * hints.len(), &hints)),
+                None
+            );
         }
     }
 }
@@ -140,7 +149,10 @@ fn forged_inputs_have_no_witness() {
     let inputs = Join { children: children(&network) }.statement(&network.keys).unwrap().inputs;
     let number = |name, index, value| with(&inputs, name, index, &[Field::from_u64(value)]);
     for (what, forged) in [
-        ("a child without a proof", with(&inputs, "hint", 0, &hints(&network, &Trapdoor::new(1).key(), None))),
+        (
+            "a child without a proof",
+            with(&inputs, "hint", 0, &hints(&network, &Trapdoor::new(1).key(), None)),
+        ),
         ("steps as joins", number("ofSteps", 0, 0)),
         ("another key of joins than the children's", number("keys", 1, 1)),
         ("a later time", number("oldest", 0, 1)),

@@ -3,7 +3,8 @@
 use super::*;
 
 pub(crate) fn keys(columns: usize) -> ([G1Affine; 2], Vec<Word>) {
-    let ic = [31u64, 1_000_003].map(|k| (G1Affine::generator() * Fr::from(k).inverse().unwrap()).into_affine());
+    let ic = [31u64, 1_000_003]
+        .map(|k| (G1Affine::generator() * Fr::from(k).inverse().unwrap()).into_affine());
     (ic, Comb::key(columns, ic).unwrap())
 }
 
@@ -36,12 +37,22 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
         let words = other.words().unwrap();
         let closing = other.close(&words).unwrap();
         let what = format!("bit {bit} turned");
-        Rows { instance: "comb-2", claim: &other, rows }.put(&what, &words, &closing, Verdict::Violates(1));
+        Rows { instance: "comb-2", claim: &other, rows }.put(
+            &what,
+            &words,
+            &closing,
+            Verdict::Violates(1),
+        );
     }
     let mut other = honest.clone();
     other.h += Fr::from(2u8);
     let closing = other.close(&words).unwrap();
-    Rows { instance: "comb-2", claim: &other, rows }.put("h plus 2", &words, &closing, Verdict::Violates(1));
+    Rows { instance: "comb-2", claim: &other, rows }.put(
+        "h plus 2",
+        &words,
+        &closing,
+        Verdict::Violates(1),
+    );
     // 0, 1 -> 2, 0: the same number and pack. The bit that is 2, and the equation.
     let at = honest.bits.windows(2).position(|pair| pair == [0, 1]).unwrap();
     let inputs = honest.inputs(&words, &honest.close(&words).unwrap());
@@ -54,7 +65,8 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
         let mut other = honest.clone();
         other.key[i] = plus(&other.key[i], 1);
         if !other.holds(&words) {
-            Rows { instance: "comb-2", claim: &other, rows }.refused(&format!("word {i} of the key plus 1"), &words);
+            Rows { instance: "comb-2", claim: &other, rows }
+                .refused(&format!("word {i} of the key plus 1"), &words);
         }
     }
 
@@ -65,9 +77,11 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
     // h and h - 2 r, or h - r and h + r: two ways to write it, one point.
     let odd = if least.bit(0) { least.clone() } else { &least + &r };
     let negative = if least.bit(0) { &r * 2u8 - &least } else { &r - &least };
-    for (what, d, sign) in
-        [("h = 0", r.clone(), false), ("some h", odd, false), ("the same h, negative", negative, true)]
-    {
+    for (what, d, sign) in [
+        ("h = 0", r.clone(), false),
+        ("some h", odd, false),
+        ("the same h, negative", negative, true),
+    ] {
         let comb = Comb::new(32, &key, &d, sign).unwrap();
         let words = comb.words().unwrap();
         is_arks(&comb, ic, &words);
@@ -83,7 +97,12 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
             other.bits[200] ^= 1;
             let words = other.words().unwrap();
             let closing = other.close(&words).unwrap();
-            Rows { instance: "comb", claim: &other, rows }.put("a bit turned", &words, &closing, Verdict::Violates(1));
+            Rows { instance: "comb", claim: &other, rows }.put(
+                "a bit turned",
+                &words,
+                &closing,
+                Verdict::Violates(1),
+            );
         }
     }
 }
@@ -103,19 +122,24 @@ fn comb_is_arks_sum() {
     assert!(comb_origin().is_on_curve());
     assert!(Comb::new(2, &key, &BigUint::from(2u8), false).is_none(), "even");
     assert!(Comb::new(2, &key, &BigUint::from(65_537u32), false).is_none(), "too large");
-    assert!(Comb::key(32, [G1Affine::generator(), G1Affine::identity()]).is_none(), "IC1 at infinity");
+    assert!(
+        Comb::key(32, [G1Affine::generator(), G1Affine::identity()]).is_none(),
+        "IC1 at infinity"
+    );
 }
 
-/// Why nobody may know a logarithm of O: with a key made for it, the first entry of a column is O itself, the slope is
-/// free, and the relations hold for a point that is not IC0 + h IC1.
+/// Why nobody may know a logarithm of O: with a key made for it, the first entry of a column is O
+/// itself, the slope is free, and the relations hold for a point that is not IC0 + h IC1.
 #[test]
 fn a_key_made_from_the_origin_forges() {
     // Two columns, h = 12345: the coefficient of the entry of table 0 in the first column.
     let (_, key) = keys(2);
     let honest = Comb::new(2, &key, &BigUint::from(12345u32), false).unwrap();
-    let digit = |tooth: usize| if honest.bits[2 * tooth + 1] == 1 { Fr::from(1u8) } else { -Fr::from(1u8) };
+    let digit =
+        |tooth: usize| if honest.bits[2 * tooth + 1] == 1 { Fr::from(1u8) } else { -Fr::from(1u8) };
     let coefficient: Fr = (0..4).map(|tooth| digit(tooth) * Fr::from(1u64 << (2 * tooth))).sum();
-    let ic = [G1Affine::generator(), (comb_origin() * coefficient.inverse().unwrap()).into_affine()];
+    let ic =
+        [G1Affine::generator(), (comb_origin() * coefficient.inverse().unwrap()).into_affine()];
     let key = Comb::key(2, ic).unwrap();
     let trap = Comb::new(2, &key, &BigUint::from(12345u32), false).unwrap();
     assert!(trap.words().is_none(), "an honest prover stops");

@@ -2,8 +2,8 @@
 
 use super::*;
 
-/// Attacks on the machinery itself, by numbers outside their ranges: each equation holds, and only ranges are against
-/// it.
+/// Attacks on the machinery itself, by numbers outside their ranges: each equation holds, and only
+/// ranges are against it.
 pub(crate) fn rows(rows: &mut Vec<Row>, honest: &[Word], closing: &Closing) {
     const INSTANCE: &str = "g1-points-2";
     let weight = G1Points.weight(honest.len());
@@ -19,13 +19,17 @@ pub(crate) fn rows(rows: &mut Vec<Row>, honest: &[Word], closing: &Closing) {
         transcript
     };
 
-    // A limb too large by 2^64 and the next one smaller by 1: the same word and pack, another polynomial.
+    // A limb too large by 2^64 and the next one smaller by 1: the same word and pack, another
+    // polynomial.
     for limb in 0..3 {
         let mut moved = terms.clone();
         let values = &mut moved[2].0;
         values[2 * limb] += BigInt::from(1) << 64;
         values[2 * limb + 2] -= 1;
-        let indices = [(8 + limb, field(&moved[2].0[2 * limb])), (9 + limb, field(&moved[2].0[2 * limb + 2]))];
+        let indices = [
+            (8 + limb, field(&moved[2].0[2 * limb])),
+            (9 + limb, field(&moved[2].0[2 * limb + 2])),
+        ];
         let closing = G1Points.equation(honest, &moved).close().unwrap();
         let inputs = with(&G1Points.inputs(honest, &closing), "word", &indices);
         put(&format!("limb {limb} plus 2^64, the next minus 1"), inputs, Verdict::Violates(1));
@@ -64,8 +68,8 @@ pub(crate) fn rows(rows: &mut Vec<Row>, honest: &[Word], closing: &Closing) {
         put(&format!("C 3 at {what}"), squeezed(&closing.k, &c), Verdict::Violates(1));
     }
 
-    // A limb of k too large by 2^64 and the next smaller by 1: the pack and y are the same, and C can follow.
-    // (2^64 - Y^2) p(Y) = (Y - 2^32) (-(Y + 2^32) p(Y)).
+    // A limb of k too large by 2^64 and the next smaller by 1: the pack and y are the same, and C
+    // can follow. (2^64 - Y^2) p(Y) = (Y - 2^32) (-(Y + 2^32) p(Y)).
     let p = Polynomial::word(&Word::new(Fq::MODULUS.0).unwrap());
     let shift = (Polynomial::default() - p * Polynomial(vec![base(), BigInt::from(1)])).0;
     let mut c = closing.c.clone();
@@ -76,7 +80,10 @@ pub(crate) fn rows(rows: &mut Vec<Row>, honest: &[Word], closing: &Closing) {
     transcript.squeeze(19);
     let y = Closing::point(&mut transcript, &closing.k, &c);
     let closing_moved = Closing { k: closing.k, c: c.clone(), y };
-    let moved = [(0, BigInt::from(closing.k[0]) + (BigInt::from(1) << 64)), (1, BigInt::from(closing.k[1]) - 1)];
+    let moved = [
+        (0, BigInt::from(closing.k[0]) + (BigInt::from(1) << 64)),
+        (1, BigInt::from(closing.k[1]) - 1),
+    ];
     let moved = moved.map(|(i, value)| (i, field(&value)));
     put(
         "k 0 plus 2^64, k 1 minus 1",
@@ -84,19 +91,24 @@ pub(crate) fn rows(rows: &mut Vec<Row>, honest: &[Word], closing: &Closing) {
         Verdict::Violates(1),
     );
 
-    // A false claim with carries that are any field elements: k with the left side = k p mod r, and C by division in
-    // Fr.
+    // A false claim with carries that are any field elements: k with the left side = k p mod r, and
+    // C by division in Fr.
     let mut lie = honest.to_vec();
     lie[1] = plus(&lie[1], 5);
     assert!(!G1Points.holds(&lie));
     let lie_terms: Vec<Polynomial> = lie.iter().map(Polynomial::word).collect();
     let (k, c) = wrapped(&mut absorbed(&lie), &G1Points.relations(&lie_terms));
-    let outside = c.iter().filter(|c| BigInt::from(BigUint::from(c.into_bigint())) >= &offset * 2).count();
+    let outside =
+        c.iter().filter(|c| BigInt::from(BigUint::from(c.into_bigint())) >= &offset * 2).count();
     assert!(outside > 0);
     let mut transcript = absorbed(&lie);
     transcript.squeeze(19);
     let y = Closing::point(&mut transcript, &k, &c);
-    put("a false claim with carries mod r", G1Points.inputs(&lie, &Closing { k, c, y }), Verdict::Violates(outside));
+    put(
+        "a false claim with carries mod r",
+        G1Points.inputs(&lie, &Closing { k, c, y }),
+        Verdict::Violates(outside),
+    );
 
     // A word of 255 bits: + 2 p, the top limb outside its range.
     let number = BigUint::from(honest[0].value()) + BigUint::from(Fq::MODULUS) * 2u8;
@@ -113,8 +125,13 @@ pub(crate) fn rows(rows: &mut Vec<Row>, honest: &[Word], closing: &Closing) {
     let mut transcript = Transcript::new(G1Points::TAG);
     transcript.absorb(&elements);
     let closing = Equation { transcript, ..G1Points.equation(honest, &wide) }.close().unwrap();
-    let indices: Vec<_> = limbs.iter().enumerate().map(|(i, limb)| (i, Field::from_u64(*limb))).collect();
-    put("word 0 plus 2 p", with(&G1Points.inputs(honest, &closing), "word", &indices), Verdict::Violates(1));
+    let indices: Vec<_> =
+        limbs.iter().enumerate().map(|(i, limb)| (i, Field::from_u64(*limb))).collect();
+    put(
+        "word 0 plus 2 p",
+        with(&G1Points.inputs(honest, &closing), "word", &indices),
+        Verdict::Violates(1),
+    );
 }
 
 /// k in its range and carries in Fr, for relations that do not hold.

@@ -17,7 +17,9 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
         inputs.0.push(("base", vec![Field::from_u64(u64::from(verification.base))]));
         inputs
     };
-    let mut put = |what: String, inputs, verdict| rows.push(Row { what, instance: INSTANCE, inputs, verdict });
+    let mut put = |what: String, inputs, verdict| {
+        rows.push(Row { what, instance: INSTANCE, inputs, verdict })
+    };
     let honest = Verification::of_few(&shape, &key, &proof, h, [0, 0]).unwrap();
     let (inputs, holds) = honest.altered(|_, _, word| word);
     assert!(holds);
@@ -28,14 +30,17 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
         assert!(holds);
         put(format!("factor {factor:?}"), with(&other, inputs), Verdict::Violates(1));
     }
-    // c and the loop's value; Q; of the values a power, c, a point's, an image, a product. recursion.rs takes all words.
+    // c and the loop's value; Q; of the values a power, c, a point's, an image, a product.
+    // recursion.rs takes all words.
     let sections = [(Section::Points, vec![60, 84]), (Section::Quotient, vec![189])];
     let sections = sections.into_iter().chain([(Section::Values, vec![10, 26, 41, 44, 50, 55])]);
-    for (section, index) in
-        sections.flat_map(|(section, indices)| indices.into_iter().map(move |index| (section, index)))
+    for (section, index) in sections
+        .flat_map(|(section, indices)| indices.into_iter().map(move |index| (section, index)))
     {
         let (inputs, holds) =
-            honest.altered(|of, at, word| if (of, at) == (section, index) { plus(&word, 1) } else { word });
+            honest.altered(
+                |of, at, word| if (of, at) == (section, index) { plus(&word, 1) } else { word },
+            );
         assert!(!holds, "{section:?} {index}");
         put(format!("{section:?} {index} plus 1"), with(&honest, inputs), Verdict::Violates(1));
     }
@@ -45,7 +50,8 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
 pub(crate) fn any() -> Verification {
     let (shape, trapdoor) = (Shape::whole(), Trapdoor::new(1));
     let h = Fr::from(9u8);
-    Verification::new(&shape, &shape.key(&trapdoor.key()).unwrap(), &trapdoor.prove(h, 1), h).unwrap()
+    Verification::new(&shape, &shape.key(&trapdoor.key()).unwrap(), &trapdoor.prove(h, 1), h)
+        .unwrap()
 }
 
 /// What ark accepts has a witness, whatever i its c takes; what ark refuses has none.
@@ -67,7 +73,11 @@ fn a_proof_has_a_witness_iff_ark_accepts_it() {
             if salt < 2 {
                 assert!(verification.altered(|_, _, word| word).1);
                 // Nothing depends on which number below 2^254 stands for a class.
-                assert!(verification.altered(|_, _, word: Word| word.other_representative().unwrap_or(word)).1);
+                assert!(
+                    verification
+                        .altered(|_, _, word: Word| word.other_representative().unwrap_or(word))
+                        .1
+                );
             }
         }
         let h = Fr::from(5u8);

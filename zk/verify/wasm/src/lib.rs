@@ -1,18 +1,26 @@
-//! The light client for browsers and other hosts of WebAssembly, as four functions over plain memory. `scripts/generate light-client` builds it,
-//! and `light.mjs` beside this crate calls it from JavaScript.
+//! The light client for browsers and other hosts of WebAssembly, as four functions over plain
+//! memory. `scripts/generate light-client` builds it, and `light.mjs` beside this crate calls it
+//! from JavaScript.
 //!
-//! 1. [`smt_input`] makes room for the question and says where. The question is the genesis hash (32 bytes), the keys, and the file, as
-//!    `smt-node light verify` takes it. The keys are their number (1 or 2), those of the genesis file and their hash; or the byte 0 for the
-//!    built-in keys of development networks, under which **anybody can forge**.
-//! 2. [`smt_check`] returns 1 if the file holds, and 0 if not. The caller must have taken the keys from the genesis file with that hash.
-//! 3. [`smt_output`] and [`smt_output_length`] say where the answer is, in UTF-8: what was shown, as JSON, or why nothing was.
-//!    That reason is a sentence, unless the file's dates are too far apart: then it is JSON with `time_us`, `oldest_us` and `max_us`.
+//! 1. [`smt_input`] makes room for the question and says where. The question is the genesis hash
+//!    (32 bytes), the keys, and the file, as `smt-node light verify` takes it. The keys are their
+//!    number (1 or 2), those of the genesis file and their hash; or the byte 0 for the built-in
+//!    keys of development networks, under which **anybody can forge**.
+//! 2. [`smt_check`] returns 1 if the file holds, and 0 if not. The caller must have taken the keys
+//!    from the genesis file with that hash.
+//! 3. [`smt_output`] and [`smt_output_length`] say where the answer is, in UTF-8: what was shown,
+//!    as JSON, or why nothing was. That reason is a sentence, unless the file's dates are too far
+//!    apart: then it is JSON with `time_us`, `oldest_us` and `max_us`.
 //!
 //! The module asks its host for nothing: it has no imports, no clock and no randomness.
-#![allow(unsafe_code, reason = "names of exported functions count as unsafe; there is no other unsafe code")]
+#![allow(
+    unsafe_code,
+    reason = "names of exported functions count as unsafe; there is no other unsafe code"
+)]
 
 use smt_verify::{
-    Account, CIRCUITS, KEY_BYTES, MaxGap, ObjectEntry, Payment, Refused, Shown, State, Verified, VerifyingKey,
+    Account, CIRCUITS, KEY_BYTES, MaxGap, ObjectEntry, Payment, Refused, Shown, State, Verified,
+    VerifyingKey,
 };
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -31,7 +39,8 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// What was shown. Numbers are texts: JavaScript's end at 2^53. `time_us` and `oldest_us` are the file's dates.
+/// What was shown. Numbers are texts: JavaScript's end at 2^53. `time_us` and `oldest_us` are the
+/// file's dates.
 fn json(state: &State, time_us: u64, is_forgeable: bool, shown: Option<&Shown>) -> String {
     let path = match shown {
         None => String::new(),
@@ -49,9 +58,12 @@ fn json(state: &State, time_us: u64, is_forgeable: bool, shown: Option<&Shown>) 
             )
         }
         Some(Shown::Object(ObjectEntry { object, epoch, key, value })) => {
-            let value = value.as_ref().map_or("null".to_owned(), |value| format!(r#""{}""#, hex(value)));
+            let value =
+                value.as_ref().map_or("null".to_owned(), |value| format!(r#""{}""#, hex(value)));
             let (object, key) = (hex(object), hex(key));
-            format!(r#","object":{{"object":"{object}","epoch":"{epoch}","key":"{key}","value":{value}}}"#)
+            format!(
+                r#","object":{{"object":"{object}","epoch":"{epoch}","key":"{key}","value":{value}}}"#
+            )
         }
     };
     format!(
@@ -64,13 +76,17 @@ fn json(state: &State, time_us: u64, is_forgeable: bool, shown: Option<&Shown>) 
 }
 
 fn answer(question: &[u8], max_gap: MaxGap) -> Result<String, String> {
-    let (genesis, rest) = question.split_first_chunk::<32>().ok_or("the question has no genesis hash")?;
+    let (genesis, rest) =
+        question.split_first_chunk::<32>().ok_or("the question has no genesis hash")?;
     let (verified, is_forgeable) = match rest {
         [0, file @ ..] => (smt_verify::verify_development_within(file, genesis, max_gap), true),
         [count @ (1 | 2), rest @ ..] => {
             let cut_short = "the question's keys are cut short";
-            let (keys, rest) = rest.split_at_checked(KEY_BYTES.saturating_mul(usize::from(*count))).ok_or(cut_short)?;
-            let (hash, file) = rest.split_first_chunk::<32>().ok_or("the question has no hash of its keys")?;
+            let (keys, rest) = rest
+                .split_at_checked(KEY_BYTES.saturating_mul(usize::from(*count)))
+                .ok_or(cut_short)?;
+            let (hash, file) =
+                rest.split_first_chunk::<32>().ok_or("the question has no hash of its keys")?;
             let (keys, _) = keys.as_chunks::<KEY_BYTES>();
             let mut read = keys
                 .iter()
@@ -78,7 +94,10 @@ fn answer(question: &[u8], max_gap: MaxGap) -> Result<String, String> {
                 .collect::<Result<Vec<_>, _>>()
                 .map_err(|error| format!("the verifying key is refused: {error}"))?;
             let top = read.pop().ok_or(cut_short)?;
-            (smt_verify::verify_under_within(&top, hash, file, genesis, max_gap), keys.iter().any(has_public_alpha))
+            (
+                smt_verify::verify_under_within(&top, hash, file, genesis, max_gap),
+                keys.iter().any(has_public_alpha),
+            )
         }
         _ => return Err("the question names no key".to_owned()),
     };
@@ -96,7 +115,8 @@ fn has_public_alpha(key: &[u8; KEY_BYTES]) -> bool {
     CIRCUITS.iter().any(|circuit| circuit.key.first_chunk::<32>() == key.first_chunk())
 }
 
-/// Makes room for a question of `length` bytes; its address, or 0 if it is longer than one with two keys and a file of 1 MiB.
+/// Makes room for a question of `length` bytes; its address, or 0 if it is longer than one with two
+/// keys and a file of 1 MiB.
 #[unsafe(no_mangle)]
 pub extern "C" fn smt_input(length: usize) -> usize {
     if length > INPUT_MAX {
@@ -110,10 +130,12 @@ pub extern "C" fn smt_input(length: usize) -> usize {
 
 /// Checks the question: 1 if the file holds, 0 if not. Cost: some 20 ms in Node.
 ///
-/// `max_gap_us` limits the gap between the file's dates. With 0 the limit is [`MaxGap::Usual`] for epochs of `epoch_ms`, which may be 0 too.
+/// `max_gap_us` limits the gap between the file's dates. With 0 the limit is [`MaxGap::Usual`] for
+/// epochs of `epoch_ms`, which may be 0 too.
 #[unsafe(no_mangle)]
 pub extern "C" fn smt_check(epoch_ms: u32, max_gap_us: u64) -> u32 {
-    let max_gap = if max_gap_us == 0 { MaxGap::Usual { epoch_ms } } else { MaxGap::Micros(max_gap_us) };
+    let max_gap =
+        if max_gap_us == 0 { MaxGap::Usual { epoch_ms } } else { MaxGap::Micros(max_gap_us) };
     let answer = answer(&lock(&INPUT), max_gap);
     let holds = answer.is_ok();
     *lock(&OUTPUT) = answer.unwrap_or_else(|why| why);
@@ -137,7 +159,8 @@ mod tests {
     #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
     use super::*;
 
-    /// The proof of the tests' network; its genesis hash stands after the version and the hash of the keys.
+    /// The proof of the tests' network; its genesis hash stands after the version and the hash of
+    /// the keys.
     const PROOF_FILE: &[u8] = include_bytes!("../../../../node/tests/vectors/genesis.bundle");
 
     #[test]
@@ -156,7 +179,10 @@ mod tests {
         let text = json(&state, 9, true, Some(&Shown::Account(account)));
         assert!(text.contains(r#""time_us":"9","oldest_us":"0","#), "{text}");
         let end = r#"","epoch":"7","exists":true,"balance":"5","next_seq":"2"}}"#;
-        assert!(text.ends_with(&format!(r#","account":{{"address":"{}{end}"#, "ab".repeat(32))), "{text}");
+        assert!(
+            text.ends_with(&format!(r#","account":{{"address":"{}{end}"#, "ab".repeat(32))),
+            "{text}"
+        );
     }
 
     #[test]

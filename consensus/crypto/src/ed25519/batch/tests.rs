@@ -30,7 +30,8 @@ fn shifted(seed: u64, key_torsion: usize, nonce_torsion: usize) -> Item {
 }
 
 fn agree(items: &[Item]) -> Result<(), TestCaseError> {
-    let single: Vec<bool> = items.iter().map(|(key, digest, signature)| key.verify(&digest.0, signature)).collect();
+    let single: Vec<bool> =
+        items.iter().map(|(key, digest, signature)| key.verify(&digest.0, signature)).collect();
     let caches = [KeyCache::new(0), KeyCache::new(1), KeyCache::new(7), KeyCache::new(1024)];
     for cache in &caches {
         // Cold, then warm.
@@ -42,7 +43,12 @@ fn agree(items: &[Item]) -> Result<(), TestCaseError> {
     }
     for engine in engines() {
         for cache in caches.iter().map(Some).chain([None, Some(&KeyCache::new(64))]) {
-            prop_assert_eq!(holds(engine, items, cache), single.iter().all(|valid| *valid), "{:?}", engine);
+            prop_assert_eq!(
+                holds(engine, items, cache),
+                single.iter().all(|valid| *valid),
+                "{:?}",
+                engine
+            );
         }
     }
     Ok(())
@@ -86,8 +92,9 @@ proptest! {
     }
 }
 
-/// A and R in every encoding of every small-order point, also those with y ≥ p and with the sign of x = 0: with S = 0
-/// all are valid. Such keys are refused when decoded; the equation is to be right without that.
+/// A and R in every encoding of every small-order point, also those with y ≥ p and with the sign of
+/// x = 0: with S = 0 all are valid. Such keys are refused when decoded; the equation is to be right
+/// without that.
 #[test]
 fn small_order_points_in_every_encoding() {
     let mut encodings = Vec::new();
@@ -124,10 +131,14 @@ fn encodings_beyond_p() {
             let mut item = shifted(5, 0, 0);
             item.2.0[..32].copy_from_slice(&r);
             agree(&[item, shifted(1, 2, 3)]).unwrap();
-            // S·B = k·A + R has a solution for A = −R/k: here R is the key and the nonce at once, S = 0, k made 0 mod 8
-            // by the factor only where R is of small order.
-            agree(&[(PublicKey(r), Digest([9; 32]), Signature([r, [0; 32]].as_flattened().try_into().unwrap()))])
-                .unwrap();
+            // S·B = k·A + R has a solution for A = −R/k: here R is the key and the nonce at once,
+            // S = 0, k made 0 mod 8 by the factor only where R is of small order.
+            agree(&[(
+                PublicKey(r),
+                Digest([9; 32]),
+                Signature([r, [0; 32]].as_flattened().try_into().unwrap()),
+            )])
+            .unwrap();
         }
     }
 }
@@ -145,7 +156,8 @@ fn one_false_signature_among_many() {
     }
 }
 
-/// A sum that is off by one point of large order at exactly one lane, window or digit would show here.
+/// A sum that is off by one point of large order at exactly one lane, window or digit would show
+/// here.
 #[cfg(target_arch = "x86_64")]
 #[test]
 fn lanes_sum_as_dalek_does() {
@@ -167,7 +179,8 @@ fn lanes_sum_as_dalek_does() {
     for scalar in scalars.chain(special) {
         let product = (point * scalar).compress().0;
         for width in [4, 8] {
-            let term = |point: [u8; 32], scalar: Scalar| (point, lanes::biased(scalar.as_bytes(), width));
+            let term =
+                |point: [u8; 32], scalar: Scalar| (point, lanes::biased(scalar.as_bytes(), width));
             let long = [term(point.compress().0, scalar), term(product, -Scalar::ONE)];
             assert!(lanes::is_small(width, &long, &[]));
             let off = [long[0], long[1], term(ED25519_BASEPOINT_COMPRESSED.0, Scalar::ONE)];
@@ -202,7 +215,8 @@ fn the_cache_is_bounded_and_true() {
     assert_eq!(format!("{cache:?}"), "KeyCache(3 slots)");
 }
 
-/// Fiat–Shamir: a bit changed anywhere in the batch, an item moved, left out or repeated draws all coefficients anew.
+/// Fiat–Shamir: a bit changed anywhere in the batch, an item moved, left out or repeated draws all
+/// coefficients anew.
 #[test]
 fn coefficients_are_bound_to_every_byte() {
     let drawn = |items: &[Item]| -> Vec<u128> {
@@ -234,10 +248,12 @@ fn coefficients_are_bound_to_every_byte() {
     anew(&[items[0], items[1], items[2], items[2]]);
 }
 
-/// Engines, widths and the order of the items do not change the answer; all four classes of fault, each at each position.
+/// Engines, widths and the order of the items do not change the answer; all four classes of fault,
+/// each at each position.
 #[test]
 fn faults_at_every_lane() {
-    let good: Vec<Item> = (0..19).map(|seed| shifted(seed % 13, (seed % 8) as usize, (seed / 3) as usize)).collect();
+    let good: Vec<Item> =
+        (0..19).map(|seed| shifted(seed % 13, (seed % 8) as usize, (seed / 3) as usize)).collect();
     let mut none = [0; 32];
     none[0] = 2;
     for position in 0..good.len() {

@@ -1,10 +1,12 @@
 //! Eight elements of the field mod p = 2²⁵⁵ − 19 side by side, one in each lane of AVX-512.
 //!
-//! Products use the multiply-add of 52 bits where the processor has it ([`ifma`]), and else the multiplier of 32 bits ([`narrow`]).
+//! Products use the multiply-add of 52 bits where the processor has it ([`ifma`]), and else the
+//! multiplier of 32 bits ([`narrow`]).
 //!
-//! An element is five limbs of 51 bits. *Invariant:* every limb of a [`Field`] is at most [`LIMB_MAX`], below 2⁵¹ + 2¹⁵; it
-//! is what [`reduce`] leaves of limbs up to [`WIDE_MAX`], below 2⁶¹. So a limb always fits the 52 bits that IFMA
-//! reads, and two of them added do not: sums and differences are reduced too.
+//! An element is five limbs of 51 bits. *Invariant:* every limb of a [`Field`] is at most
+//! [`LIMB_MAX`], below 2⁵¹ + 2¹⁵; it is what [`reduce`] leaves of limbs up to [`WIDE_MAX`], below
+//! 2⁶¹. So a limb always fits the 52 bits that IFMA reads, and two of them added do not: sums and
+//! differences are reduced too.
 //!
 //! | operation | limbs in, below | before [`reduce`], below | why |
 //! | --- | --- | --- | --- |
@@ -19,10 +21,10 @@ mod ifma;
 mod narrow;
 
 use core::arch::x86_64::{
-    __m512i, __mmask8, _mm512_add_epi64, _mm512_and_si512, _mm512_cmpeq_epi64_mask, _mm512_cmple_epu64_mask,
-    _mm512_loadu_si512, _mm512_mask_blend_epi64, _mm512_mul_epu32, _mm512_or_si512, _mm512_set1_epi64,
-    _mm512_setzero_si512, _mm512_slli_epi64, _mm512_srli_epi64, _mm512_storeu_si512, _mm512_sub_epi64,
-    _mm512_test_epi64_mask,
+    __m512i, __mmask8, _mm512_add_epi64, _mm512_and_si512, _mm512_cmpeq_epi64_mask,
+    _mm512_cmple_epu64_mask, _mm512_loadu_si512, _mm512_mask_blend_epi64, _mm512_mul_epu32,
+    _mm512_or_si512, _mm512_set1_epi64, _mm512_setzero_si512, _mm512_slli_epi64, _mm512_srli_epi64,
+    _mm512_storeu_si512, _mm512_sub_epi64, _mm512_test_epi64_mask,
 };
 
 /// Whether the processor has the multiply-add of 52 bits, which makes products faster.
@@ -42,7 +44,8 @@ const LIMB_MAX: u64 = MASK + (1 << 15);
 /// The greatest limb that [`reduce`] takes.
 const WIDE_MAX: u64 = (1 << 61) - 1;
 
-/// The table of the module head. A constant that leaves 64 bits does not compile, nor does one that fails an assertion.
+/// The table of the module head. A constant that leaves 64 bits does not compile, nor does one that
+/// fails an assertion.
 const _: () = {
     // `reduce`: its own factor is read whole, and it keeps the invariant.
     let carry = WIDE_MAX >> BITS;
@@ -142,7 +145,13 @@ impl Field {
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn splat(limbs: &Limbs) -> Field {
-        Field::from_limbs([splat(limbs[0]), splat(limbs[1]), splat(limbs[2]), splat(limbs[3]), splat(limbs[4])])
+        Field::from_limbs([
+            splat(limbs[0]),
+            splat(limbs[1]),
+            splat(limbs[2]),
+            splat(limbs[3]),
+            splat(limbs[4]),
+        ])
     }
 
     /// Eight vectors of one limb each, as [`Field::limbs`] gave them.
@@ -159,8 +168,8 @@ impl Field {
         self.0
     }
 
-    /// Eight integers below 2²⁵⁵ (bit 255 is dropped), little endian, `bytes[i]` into lane i. Limbs below 2⁵¹, the value
-    /// not below p where the bytes are not.
+    /// Eight integers below 2²⁵⁵ (bit 255 is dropped), little endian, `bytes[i]` into lane i. Limbs
+    /// below 2⁵¹, the value not below p where the bytes are not.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn from_bytes(bytes: &[[u8; 32]; 8]) -> Field {
@@ -228,7 +237,11 @@ impl Field {
     fn square_times(&self, times: u32) -> Field {
         assert_at_most(&self.0, LIMB_MAX);
         // SAFETY: the processor has IFMA.
-        if has_ifma() { unsafe { ifma::square_times(self, times) } } else { narrow::square_times(self, times) }
+        if has_ifma() {
+            unsafe { ifma::square_times(self, times) }
+        } else {
+            narrow::square_times(self, times)
+        }
     }
 
     /// Where `mask` has a bit, `other`.
@@ -247,7 +260,8 @@ impl Field {
     #[target_feature(enable = "avx512f")]
     fn canonical(&self) -> [__m512i; 5] {
         let mut limbs = reduce(self.0).0;
-        // q: how many times p fits, the carry out of value + 19. At most 1, since the value is below 2p.
+        // q: how many times p fits, the carry out of value + 19. At most 1, since the value is
+        // below 2p.
         let mut carry = splat(19);
         for limb in limbs {
             carry = _mm512_srli_epi64::<BITS>(_mm512_add_epi64(limb, carry));
@@ -282,7 +296,8 @@ impl Field {
     }
 }
 
-/// x^((p − 5)/8) = x^(2²⁵² − 3), by way of x^(2ⁿ − 1) for n = 2, 4, 5, 10, 20, 40, 50, 100, 200, 250.
+/// x^((p − 5)/8) = x^(2²⁵² − 3), by way of x^(2ⁿ − 1) for n = 2, 4, 5, 10, 20, 40, 50, 100,
+/// 200, 250.
 #[inline]
 #[target_feature(enable = "avx512f")]
 pub(super) fn pow_p58(x: &Field) -> Field {

@@ -1,23 +1,30 @@
 //! Eight curve points side by side: decompression and the additions that a sum of multiples takes.
 //!
-//! The formulas are those of Hisil, Wong, Carter and Dawson for −x² + y² = 1 + d·x²·y² with a = −1 a square and d none:
-//! they hold for **every** pair of points on the curve, equal, opposite, neutral or of small order, so nothing here asks
-//! which case it is.
+//! The formulas are those of Hisil, Wong, Carter and Dawson for −x² + y² = 1 + d·x²·y² with a = −1
+//! a square and d none: they hold for **every** pair of points on the curve, equal, opposite,
+//! neutral or of small order, so nothing here asks which case it is.
 
 use super::field::{Field, Limbs, load, pow_p58, store};
-use core::arch::x86_64::{__m512i, __mmask8, _mm512_shuffle_i64x2, _mm512_unpackhi_epi64, _mm512_unpacklo_epi64};
+use core::arch::x86_64::{
+    __m512i, __mmask8, _mm512_shuffle_i64x2, _mm512_unpackhi_epi64, _mm512_unpacklo_epi64,
+};
 
 /// d = −121665/121666.
-const D: Limbs = [0x34dca135978a3, 0x1a8283b156ebd, 0x5e7a26001c029, 0x739c663a03cbb, 0x52036cee2b6ff];
-const TWICE_D: Limbs = [0x69b9426b2f159, 0x35050762add7a, 0x3cf44c0038052, 0x6738cc7407977, 0x2406d9dc56dff];
+const D: Limbs =
+    [0x34dca135978a3, 0x1a8283b156ebd, 0x5e7a26001c029, 0x739c663a03cbb, 0x52036cee2b6ff];
+const TWICE_D: Limbs =
+    [0x69b9426b2f159, 0x35050762add7a, 0x3cf44c0038052, 0x6738cc7407977, 0x2406d9dc56dff];
 /// 2^((p − 1)/4), a square root of −1.
-const ROOT_OF_MINUS_ONE: Limbs = [0x61b274a0ea0b0, 0xd5a5fc8f189d, 0x7ef5e9cbd0c60, 0x78595a6804c9e, 0x2b8324804fc1d];
+const ROOT_OF_MINUS_ONE: Limbs =
+    [0x61b274a0ea0b0, 0xd5a5fc8f189d, 0x7ef5e9cbd0c60, 0x78595a6804c9e, 0x2b8324804fc1d];
 const ZERO: Limbs = [0; 5];
 const ONE: Limbs = [1, 0, 0, 0, 0];
 
-/// One point in memory, ready to be added: y + x, y − x and 2·d·x·y, five limbs each; the last word is unused.
+/// One point in memory, ready to be added: y + x, y − x and 2·d·x·y, five limbs each; the last word
+/// is unused.
 pub(super) type Stored = [u64; 16];
-/// One point in memory as a bucket holds it: X, Y, Z, T, five limbs each; the last four words are unused.
+/// One point in memory as a bucket holds it: X, Y, Z, T, five limbs each; the last four words are
+/// unused.
 pub(super) type Bucket = [[u64; 8]; 3];
 
 /// The neutral point as a bucket.
@@ -70,10 +77,12 @@ fn transpose(rows: [__m512i; 8]) -> [__m512i; 8] {
     columns
 }
 
-/// Decompresses eight points as ZIP-215 says: y is taken mod p, and the sign bit counts for nothing where x = 0. Returns
-/// them and in which lanes the bytes are a point; in the others the answer means nothing.
+/// Decompresses eight points as ZIP-215 says: y is taken mod p, and the sign bit counts for nothing
+/// where x = 0. Returns them and in which lanes the bytes are a point; in the others the answer
+/// means nothing.
 ///
-/// Cost: the square root, 254 squarings in a row. They keep the multiplier busy: two roots at once are no faster.
+/// Cost: the square root, 254 squarings in a row. They keep the multiplier busy: two roots at once
+/// are no faster.
 #[inline]
 #[target_feature(enable = "avx512f")]
 pub(super) fn decompress(bytes: &[[u8; 32]; 8]) -> (Affine, __mmask8) {
@@ -82,7 +91,8 @@ pub(super) fn decompress(bytes: &[[u8; 32]; 8]) -> (Affine, __mmask8) {
     let yy = y.square();
     let u = yy.sub(&one);
     let v = yy.mul(&Field::splat(&D)).add(&one);
-    // x = u·v³·(u·v⁷)^((p − 5)/8), as in RFC 8032, section 5.1.3. v is never 0, since −1/d is no square.
+    // x = u·v³·(u·v⁷)^((p − 5)/8), as in RFC 8032, section 5.1.3. v is never 0, since −1/d is no
+    // square.
     let v3 = v.square().mul(&v);
     let start = u.mul(&v3);
     let x = start.mul(&pow_p58(&start.mul(&v3.mul(&v))));
@@ -106,7 +116,11 @@ impl Affine {
     pub(super) fn splat(point: &Stored) -> Affine {
         let [plus, minus, product] = [&point[0..5], &point[5..10], &point[10..15]]
             .map(|limbs| [limbs[0], limbs[1], limbs[2], limbs[3], limbs[4]]);
-        Affine { plus: Field::splat(&plus), minus: Field::splat(&minus), product: Field::splat(&product) }
+        Affine {
+            plus: Field::splat(&plus),
+            minus: Field::splat(&minus),
+            product: Field::splat(&product),
+        }
     }
 
     /// The points `points[at[i]]`, one a lane.
@@ -206,7 +220,12 @@ impl Extended {
         let c = self.t.mul(&point.product);
         let d = self.z.add(&self.z);
         let (less, more) = (d.sub(&c), d.add(&c));
-        Extended::from_efgh(&b.sub(&a), &less.select(&more, negative), &more.select(&less, negative), &b.add(&a))
+        Extended::from_efgh(
+            &b.sub(&a),
+            &less.select(&more, negative),
+            &more.select(&less, negative),
+            &b.add(&a),
+        )
     }
 
     /// Cost: 9 multiplications.
@@ -221,7 +240,8 @@ impl Extended {
         Extended::from_efgh(&b.sub(&a), &d.sub(&c), &d.add(&c), &b.add(&a))
     }
 
-    /// 2^`times` times the point. Cost: 3 multiplications and 4 squarings each, and one multiplication more.
+    /// 2^`times` times the point. Cost: 3 multiplications and 4 squarings each, and one
+    /// multiplication more.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn double(&self, times: usize) -> Extended {
@@ -247,8 +267,9 @@ impl Extended {
 
     /// In which lanes the point is the neutral one: x = 0 and y = 1, so X = 0 and Y = Z.
     ///
-    /// Z = 0 is no point, and no sum of points leads to it. Four zeros would stay zeros through every formula above and
-    /// pass here in the end, so they are refused: arithmetic gone wrong is to say no.
+    /// Z = 0 is no point, and no sum of points leads to it. Four zeros would stay zeros through
+    /// every formula above and pass here in the end, so they are refused: arithmetic gone wrong is
+    /// to say no.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn is_neutral(&self) -> __mmask8 {

@@ -1,9 +1,11 @@
-//! Whether a sum of multiples of curve points is of small order: Pippenger's bucket method, eight windows at a time.
+//! Whether a sum of multiples of curve points is of small order: Pippenger's bucket method, eight
+//! windows at a time.
 //!
-//! A coefficient is cut into digits of `WIDTH` bits. The eight lanes take eight neighbouring digits (a *group*) of the
-//! same point, each lane with buckets of its own: 6 additions for a signature of two points at 8 bits, where points side by
-//! side would take 11. Digits are signed, d − 2^(WIDTH−1) for a digit d of the coefficient plus [`bias`]: that halves
-//! the buckets and nothing has to be carried. Digit 0 has a bucket too, which nobody reads.
+//! A coefficient is cut into digits of `WIDTH` bits. The eight lanes take eight neighbouring digits
+//! (a *group*) of the same point, each lane with buckets of its own: 6 additions for a signature of
+//! two points at 8 bits, where points side by side would take 11. Digits are signed, d −
+//! 2^(WIDTH−1) for a digit d of the coefficient plus [`bias`]: that halves the buckets and nothing
+//! has to be carried. Digit 0 has a bucket too, which nobody reads.
 
 use super::point::{Affine, Bucket, Extended, NEUTRAL, Stored, decompress};
 
@@ -39,8 +41,8 @@ pub(super) const NEUTRAL_ENCODING: [u8; 32] = {
     bytes
 };
 
-/// The indices of a point in the buckets of the eight lanes, and in which lanes the digit is negative. `digits`: eight of
-/// them, in the low bits.
+/// The indices of a point in the buckets of the eight lanes, and in which lanes the digit is
+/// negative. `digits`: eight of them, in the low bits.
 #[inline]
 pub(super) fn bucket_indices<const WIDTH: u32>(digits: u64) -> ([usize; 8], u8) {
     let half = 1i64 << (WIDTH - 1);
@@ -68,7 +70,9 @@ fn add_terms<const WIDTH: u32, const WORDS: usize>(
     }
     for ((_, coefficient), point) in terms.iter().zip(points) {
         let (at, negative) = bucket_indices::<WIDTH>(coefficient[word] >> shift);
-        Extended::gather(buckets, &at).add_affine(&Affine::splat(point), negative).scatter(buckets, &at);
+        Extended::gather(buckets, &at)
+            .add_affine(&Affine::splat(point), negative)
+            .scatter(buckets, &at);
     }
 }
 

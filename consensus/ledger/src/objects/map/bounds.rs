@@ -1,8 +1,9 @@
 //! The keys that separate the children of a branch, laid out for searching.
 //!
-//! Keys begin with an address, so neighbours share long prefixes, and each lies in an allocation of its own. A search compares the prefix
-//! that all bounds share once, and then eight more bytes of each as a number. Only ties read the keys themselves. Graefe calls this "poor
-//! man's normalized keys" (Modern B-Tree Techniques, 2011).
+//! Keys begin with an address, so neighbours share long prefixes, and each lies in an allocation of
+//! its own. A search compares the prefix that all bounds share once, and then eight more bytes of
+//! each as a number. Only ties read the keys themselves. Graefe calls this "poor man's normalized
+//! keys" (Modern B-Tree Techniques, 2011).
 
 use super::page::common;
 use std::cmp::Ordering;
@@ -18,7 +19,8 @@ pub(super) struct Bounds {
     heads: Box<[u64]>,
 }
 
-/// The first eight bytes, padded with zeros. Of two strings, the one with the smaller head is the smaller.
+/// The first eight bytes, padded with zeros. Of two strings, the one with the smaller head is the
+/// smaller.
 fn head(bytes: &[u8]) -> u64 {
     let padded = || std::array::from_fn(|index| bytes.get(index).copied().unwrap_or(0));
     u64::from_be_bytes(bytes.first_chunk().copied().unwrap_or_else(padded))

@@ -1,5 +1,5 @@
-//! A leaf of the map: neighbouring rows in one allocation. Each key omits the bytes that it shares with the key before it, as in a block
-//! of LevelDB.
+//! A leaf of the map: neighbouring rows in one allocation. Each key omits the bytes that it shares
+//! with the key before it, as in a block of LevelDB.
 //!
 //! | bytes | part of a row |
 //! | --- | --- |
@@ -111,8 +111,9 @@ impl Page {
         let (mut next, mut shared) = (self.rows(), 0);
         loop {
             let rows = next.clone();
-            // The row before is less than the key, and differs from it at byte `shared`. So a row that departs from that row earlier is
-            // greater than the key, and one that departs later is still less.
+            // The row before is less than the key, and differs from it at byte `shared`. So a row
+            // that departs from that row earlier is greater than the key, and one that departs
+            // later is still less.
             let row = match next.next() {
                 Some(row) if row.shared > shared => continue,
                 Some(row) if row.shared == shared => row,
@@ -128,9 +129,13 @@ impl Page {
     }
 
     /// Its keys and values from the last to the first, or only those before a key.
-    pub(super) fn backwards<'a>(&'a self, end: Option<&[u8]>) -> impl Iterator<Item = (Vec<u8>, &'a [u8])> + use<'a> {
+    pub(super) fn backwards<'a>(
+        &'a self,
+        end: Option<&[u8]>,
+    ) -> impl Iterator<Item = (Vec<u8>, &'a [u8])> + use<'a> {
         let front = end.map_or_else(|| self.rows(), |key| self.before(&self.seek(key).rows));
-        // Keys can only be decoded forwards. So keep what each row cuts from the key before it, and put that back on the way down.
+        // Keys can only be decoded forwards. So keep what each row cuts from the key before it, and
+        // put that back on the way down.
         let (mut key, mut cut, mut steps) =
             (Vec::new(), Vec::new(), Vec::with_capacity(front.bytes.len() / HEAD_BYTES));
         for row in front {
@@ -146,7 +151,8 @@ impl Page {
         })
     }
 
-    /// Sets or removes a row. If the key was there before, it calls `on_old` with the old value and returns true.
+    /// Sets or removes a row. If the key was there before, it calls `on_old` with the old value and
+    /// returns true.
     pub(super) fn set(
         page: &mut Arc<Page>,
         key: &[u8],
@@ -178,11 +184,13 @@ impl Page {
         // A row that gets another predecessor is encoded again.
         let next = if old.is_some() == value.is_some() { None } else { rows.next() };
         let next = next.map(|row| (row.key(key), row.value));
-        let middle = [value.map(|value| (key, value)), next.as_ref().map(|(key, value)| (&key[..], *value))];
+        let middle =
+            [value.map(|value| (key, value)), next.as_ref().map(|(key, value)| (&key[..], *value))];
         Page::join(&front, &key[..shared], middle.into_iter().flatten(), &rows)
     }
 
-    /// Its halves, and the shortest key that is above the first and not above the second. `None` if it has fewer than two rows.
+    /// Its halves, and the shortest key that is above the first and not above the second. `None` if
+    /// it has fewer than two rows.
     pub(super) fn split(&self) -> Option<(Page, Arc<[u8]>, Page)> {
         let (mut rows, none) = (self.rows(), Rows::default());
         let mut key = rows.next()?.key(&[]);
@@ -191,7 +199,11 @@ impl Page {
             row.advance(&mut key);
             if front.weight() >= rows.weight() {
                 let left = Page { bytes: front.bytes.into(), long: front.long.into() };
-                return Some((left, key[..=row.shared].into(), Page::join(&none, &[], [(&key[..], row.value)], &rows)));
+                return Some((
+                    left,
+                    key[..=row.shared].into(),
+                    Page::join(&none, &[], [(&key[..], row.value)], &rows),
+                ));
             }
         }
     }
@@ -211,10 +223,14 @@ impl Page {
     /// The rows before its last ones.
     fn before(&self, last: &Rows<'_>) -> Rows<'_> {
         let Page { bytes, long } = self;
-        Rows { bytes: &bytes[..bytes.len() - last.bytes.len()], long: &long[..long.len() - last.long.len()] }
+        Rows {
+            bytes: &bytes[..bytes.len() - last.bytes.len()],
+            long: &long[..long.len() - last.long.len()],
+        }
     }
 
-    /// Encodes rows between others. `before`: the last key of `front`, at least as far as the next key shares it.
+    /// Encodes rows between others. `before`: the last key of `front`, at least as far as the next
+    /// key shares it.
     fn join<'a>(
         front: &Rows<'_>,
         mut before: &'a [u8],
@@ -225,15 +241,21 @@ impl Page {
         for (key, value) in middle {
             let shared = common(before, key);
             let (length, short) = match value {
-                Value::Short(value) => (u8::try_from(value.len()).expect("a short value has at most 64 bytes"), value),
+                Value::Short(value) => {
+                    (u8::try_from(value.len()).expect("a short value has at most 64 bytes"), value)
+                }
                 Value::Long(value) => {
                     long.push(value.clone());
                     (LONG, &[][..])
                 }
             };
-            let encode = |length| u32::try_from(length).expect("no message or store has a key of 4 GiB").to_le_bytes();
+            let encode = |length| {
+                u32::try_from(length).expect("no message or store has a key of 4 GiB").to_le_bytes()
+            };
             bytes.reserve(HEAD_BYTES + key.len() + short.len());
-            for part in [&encode(shared)[..], &encode(key.len() - shared), &[length], &key[shared..], short] {
+            for part in
+                [&encode(shared)[..], &encode(key.len() - shared), &[length], &key[shared..], short]
+            {
                 bytes.extend_from_slice(part);
             }
             before = key;

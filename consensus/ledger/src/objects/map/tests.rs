@@ -31,9 +31,13 @@ fn height(node: &Node, is_root: bool, page_max: usize) -> usize {
             0
         }
         Node::Branch(branch) => {
-            assert!((is_root || !node.is_small()) && (2..=CHILDREN_MAX).contains(&branch.children.len()));
+            assert!(
+                (is_root || !node.is_small())
+                    && (2..=CHILDREN_MAX).contains(&branch.children.len())
+            );
             assert_eq!(branch.bounds.len() + 1, branch.children.len());
-            let heights: Vec<_> = branch.children.iter().map(|child| height(child, false, page_max)).collect();
+            let heights: Vec<_> =
+                branch.children.iter().map(|child| height(child, false, page_max)).collect();
             assert!(heights.iter().all(|height| *height == heights[0]));
             heights[0] + 1
         }
@@ -47,20 +51,31 @@ fn row<'a>((key, value): (&Vec<u8>, &'a Arc<[u8]>)) -> Row<'a> {
 #[test]
 fn a_map_and_its_copies_agree_with_a_model_while_it_grows_and_empties() {
     // Only a damaged store has keys that are longer than a page.
-    for (seed, prefixes) in [(1, [0, 0, 1]), (2, [0, 32, 33]), (3, [8, 32, 268]), (4, [0, 500, 2_000])] {
-        let (mut random, mut map, mut model, mut copies) = (Random(seed), Map::new(), BTreeMap::new(), Vec::new());
+    for (seed, prefixes) in
+        [(1, [0, 0, 1]), (2, [0, 32, 33]), (3, [8, 32, 268]), (4, [0, 500, 2_000])]
+    {
+        let (mut random, mut map, mut model, mut copies) =
+            (Random(seed), Map::new(), BTreeMap::new(), Vec::new());
         for step in 0u32.. {
             let mut key = random.key(&prefixes);
             assert_eq!(map.get_shared(&key).as_ref(), model.get(&key));
             assert!(map.starting_at(&key).take(3).eq(model.range(key.clone()..).take(3).map(row)));
-            assert_eq!(map.behind(&key).next(), model.range((Excluded(key.clone()), Unbounded)).next().map(row));
+            assert_eq!(
+                map.behind(&key).next(),
+                model.range((Excluded(key.clone()), Unbounded)).next().map(row)
+            );
             assert!(map.before(&key).take(3).eq(model.range(..key.clone()).rev().take(3).map(row)));
             if step >= 12_000 {
                 let Some((present, _)) = model.range(key..).chain(&model).next() else { break };
                 key = present.clone();
             }
-            let value = step.to_le_bytes().into_iter().cycle().take(random.pick(&[0, 1, 24, 64, 65, 255, 256]));
-            let value = (random.pick(&[true, true, true, false]) == (step < 12_000)).then(|| value.collect());
+            let value = step
+                .to_le_bytes()
+                .into_iter()
+                .cycle()
+                .take(random.pick(&[0, 1, 24, 64, 65, 255, 256]));
+            let value = (random.pick(&[true, true, true, false]) == (step < 12_000))
+                .then(|| value.collect());
             map.set(&key, value.as_ref());
             assert_eq!(map.get(&key), value.as_deref());
             match value {
@@ -75,7 +90,11 @@ fn a_map_and_its_copies_agree_with_a_model_while_it_grows_and_empties() {
         assert_eq!((height(&map.root, true, 0), map.iter().count()), (0, 0));
         let page_max = PAGE_BYTES + 2 * prefixes[2];
         assert!(copies.iter().map(|(map, _)| height(&map.root, true, page_max)).max() >= Some(3));
-        assert!(copies.iter().all(|(map, model)| map.before(&[255; 32]).eq(model.iter().rev().map(row))));
+        assert!(
+            copies
+                .iter()
+                .all(|(map, model)| map.before(&[255; 32]).eq(model.iter().rev().map(row)))
+        );
         assert!(copies.iter().all(|(map, model)| map.iter().eq(model.iter().map(row))));
     }
 }

@@ -5,7 +5,8 @@ use smt_attacks::{START, Source};
 use smt_consensus::budget::OVERDRAFT_BYTES;
 use smt_types::Limits;
 
-const LIMITS: Limits = Limits { fuel_per_second: 15_000_000, bytes_per_second: 1 << 20, ..Limits::DEVELOPMENT };
+const LIMITS: Limits =
+    Limits { fuel_per_second: 15_000_000, bytes_per_second: 1 << 20, ..Limits::DEVELOPMENT };
 
 /// A world with small limits, and an object whose schedule has started.
 fn started(source: &Source) -> (World, Address) {
@@ -33,9 +34,13 @@ fn no_sequencer_gets_more_out_of_a_second_than_the_rates_and_one_call() {
         world.live.limits.bytes_per_second = rate;
         let (before, mut stored) = (world.live.budget().total, 0);
         for _ in 0..5 {
-            let ran = world.items((1..=4).cycle().take(12).map(|call| Item::Due { object, call }).collect());
+            let ran = world
+                .items((1..=4).cycle().take(12).map(|call| Item::Due { object, call }).collect());
             assert!(!ran.is_empty());
-            stored += ran.iter().map(|ran| borsh::object_length(&(&ran.outcome, &ran.notes)).unwrap()).sum::<usize>();
+            stored += ran
+                .iter()
+                .map(|ran| borsh::object_length(&(&ran.outcome, &ran.notes)).unwrap())
+                .sum::<usize>();
         }
         let total = world.live.budget().total;
         assert!(total.fuel - before.fuel <= 5 * LIMITS.fuel_per_second + MAX_FUEL + 25_000);
@@ -49,22 +54,34 @@ fn items_that_do_nothing_count_and_too_many_get_no_vote() {
     let mut early = world.sign(BOB, object, START, &(bytes(&[0; 8_000]),));
     early.operation.seq = smt_types::Seq(7);
     let before = world.live.budget();
-    let entries: Vec<Entry> =
-        (0..4).map(|_| (world.run(vec![early.clone(); 450]), world.entries.pop().unwrap()).1).collect();
+    let entries: Vec<Entry> = (0..4)
+        .map(|_| (world.run(vec![early.clone(); 450]), world.entries.pop().unwrap()).1)
+        .collect();
     assert!(world.live.budget().total.bytes - before.total.bytes > 4 * 450 * 8_000);
-    assert!(world.live.budget().taken(&LIMITS.budgets()).bytes > LIMITS.bytes_per_second + OVERDRAFT_BYTES);
-    assert_eq!([3, 4].map(|count| before.is_overdrawn_by(entries[..count].iter(), &LIMITS.budgets())), [false, true]);
+    assert!(
+        world.live.budget().taken(&LIMITS.budgets()).bytes
+            > LIMITS.bytes_per_second + OVERDRAFT_BYTES
+    );
+    assert_eq!(
+        [3, 4].map(|count| before.is_overdrawn_by(entries[..count].iter(), &LIMITS.budgets())),
+        [false, true]
+    );
     assert_eq!(world.items((1..=4).map(|call| Item::Due { object, call }).collect()), []);
 }
 
-/// The sequencer lists an expensive call once the buckets are half full. If that could empty them, all other calls would wait.
+/// The sequencer lists an expensive call once the buckets are half full. If that could empty them,
+/// all other calls would wait.
 #[test]
 fn no_call_takes_half_a_second_of_a_public_shard() {
-    let schedule = "(drop (call $schedule (i64.const -1) (i64.const 0) (i32.const 2) (i32.const 0) (i32.const 65536)))";
+    let schedule = "(drop (call $schedule (i64.const -1) (i64.const 0) (i32.const 2) (i32.const \
+                    0) (i32.const 65536)))";
     let schedules = smt_attacks::repeating(&smt_attacks::while_fuel(700_000, schedule));
-    for source in
-        [smt_attacks::large_values(), smt_attacks::empty_values(), smt_attacks::stray_messages(1_024), schedules]
-    {
+    for source in [
+        smt_attacks::large_values(),
+        smt_attacks::empty_values(),
+        smt_attacks::stray_messages(1_024),
+        schedules,
+    ] {
         let (mut world, object) = started(&source);
         let before = world.live.budget().total;
         world.try_call(ANN, object, smt_attacks::WORK, &[0u8; 0]).unwrap();

@@ -1,4 +1,5 @@
-//! The registry's methods `found` and `storage`. A [`Market`] audits money and storage after every entry.
+//! The registry's methods `found` and `storage`. A [`Market`] audits money and storage after every
+//! entry.
 
 use super::quotas::{Market, NONE, PRICES, key, kind};
 use super::*;
@@ -23,12 +24,16 @@ fn program() -> Vec<u8> {
     let prepare = "(call $registry (i32.const 0)) (call $arguments (i32.const 100))";
     let call = |method: u32, length: u32| {
         format!(
-            "{prepare} (local.set $i (call $invoke (i32.const 0) (i32.const {method}) (i32.const 100) (i32.const {length})))
-             (call $arguments (i32.const 200)) (call $answer (i32.const 201) (i32.sub (local.get $i) (i32.const 1)))
+            "{prepare} (local.set $i (call $invoke (i32.const 0) (i32.const {method}) (i32.const \
+             100) (i32.const {length})))
+             (call $arguments (i32.const 200)) (call $answer (i32.const 201) (i32.sub (local.get \
+             $i) (i32.const 1)))
              (if (i32.load8_u (i32.const 200)) (then (return (i32.const 1))))"
         )
     };
-    let send = format!("{prepare} (call $send (i32.const 0) (i32.const 16) (i32.const 100) (i32.const 39))");
+    let send = format!(
+        "{prepare} (call $send (i32.const 0) (i32.const 16) (i32.const 100) (i32.const 39))"
+    );
     let (storage, found) = (call(17, 35), call(16, 39));
     let methods = [
         (INIT, init),
@@ -41,12 +46,14 @@ fn program() -> Vec<u8> {
     Source::new(&methods).module()
 }
 
-/// Ann has published the program. Callers pay for their calls, so objects have only the gas and the rates that a test gives them.
+/// Ann has published the program. Callers pay for their calls, so objects have only the gas and the
+/// rates that a test gives them.
 fn published(prices: Option<Prices>) -> Market {
     let mut market = Market::new(prices);
     [ANN, BOB].into_iter().for_each(|user| market.fund(key(user), 20));
     market.publish(ANN, &program()).unwrap();
-    *market.accounts.entry(market.world.live.registry).or_default() += market.world.endowed.take().unwrap();
+    *market.accounts.entry(market.world.live.registry).or_default() +=
+        market.world.endowed.take().unwrap();
     market.world.payer = Payer::Caller;
     market
 }
@@ -56,7 +63,8 @@ fn terms(argument: u8, guests: u64) -> (Value, Value, u64) {
 }
 
 fn found(market: &mut Market, founder: u8, terms: &impl Serialize) -> Result<Address, String> {
-    let answer = market.registry(founder, RegistryMethod::Found, terms).map_err(|failure| failure.kind)?;
+    let answer =
+        market.registry(founder, RegistryMethod::Found, terms).map_err(|failure| failure.kind)?;
     Ok(Address(*answer.last_chunk().unwrap()))
 }
 
@@ -69,7 +77,8 @@ fn the_address_follows_from_the_terms_and_is_founded_once() {
         assert_eq!(found(&mut market, founder, &terms(1, GUESTS)), Ok(address));
         let state = market.world.live.entries(&address, &[], usize::MAX);
         assert_eq!(state[0].1, [&key(founder).0[..], &[0x81, 1]].concat());
-        let rates = prices.map_or_else(Rates::default, |_| Rates { guests: GUESTS, ..Rates::default() });
+        let rates =
+            prices.map_or_else(Rates::default, |_| Rates { guests: GUESTS, ..Rates::default() });
         assert_eq!(market.world.live.gas(&address).rates, rates);
         for caller in [ANN, BOB] {
             assert_eq!(found(&mut market, caller, &terms(1, GUESTS)).unwrap_err(), "exists");
@@ -120,7 +129,10 @@ fn nobody_has_power_over_a_founded_object_not_even_itself() {
         ];
         assert_eq!(attempts.map(kind), ["not_owner"; 7]);
         assert_eq!(kind(market.call(caller, object, DESTROY, &NONE)), "not_allowed");
-        assert_eq!(market.call(caller, object, INIT, &NONE).unwrap_err().cause, Cause::UnknownMethod);
+        assert_eq!(
+            market.call(caller, object, INIT, &NONE).unwrap_err().cause,
+            Cause::UnknownMethod
+        );
     }
     market.work();
     assert_eq!(standing(&market), before);
@@ -130,9 +142,12 @@ fn nobody_has_power_over_a_founded_object_not_even_itself() {
 fn a_founded_object_pays_for_its_program_even_if_its_publisher_founds_it() {
     let mut market = published(Some(PRICES));
     let object = found(&mut market, ANN, &terms(1, GUESTS)).unwrap();
-    let (usage, units) = (market.world.live.usage(&object).bytes(), market.world.live.quota(&object).units);
+    let (usage, units) =
+        (market.world.live.usage(&object).bytes(), market.world.live.quota(&object).units);
     assert!(usage > program_cost(program().len()) + OBJECT_BYTES && units == units_for(usage));
-    market.registry(ANN, RegistryMethod::RemoveProgram, &(bytes(&program_hash(&program()).0),)).unwrap();
+    market
+        .registry(ANN, RegistryMethod::RemoveProgram, &(bytes(&program_hash(&program()).0),))
+        .unwrap();
     market.release(ANN, key(ANN), 20 - units).unwrap();
     assert_eq!(market.world.live.quota(&key(ANN)).units, 0);
     market.call(BOB, object, NOTHING, &NONE).unwrap();
@@ -148,7 +163,8 @@ fn an_object_founds_nothing_by_call_or_by_message() {
     market.call(ANN, object, SEND_FOUND, &terms(2, GUESTS)).unwrap();
     let live = &mut market.world.live;
     live.apply(queue::arrivals(Epoch(live.ran), live.time_us(), &market.outbox));
-    let outcomes: Vec<String> = market.world.work().into_iter().map(|ran| kind(ran.outcome)).collect();
+    let outcomes: Vec<String> =
+        market.world.work().into_iter().map(|ran| kind(ran.outcome)).collect();
     assert_eq!(outcomes, ["not_allowed"]);
     found(&mut market, ANN, &terms(2, GUESTS)).unwrap();
 }
@@ -157,7 +173,8 @@ fn an_object_founds_nothing_by_call_or_by_message() {
 fn storage_answers_the_capacity_and_the_next_price_to_queries_and_programs() {
     let storage = |market: &mut Market, object: Address, holder: Address| {
         let (registry, arguments) = (market.world.live.registry, (bytes(&holder.0),));
-        let answer: (u64, u64) = market.world.read(registry, RegistryMethod::Storage as u32, &arguments);
+        let answer: (u64, u64) =
+            market.world.read(registry, RegistryMethod::Storage as u32, &arguments);
         assert_eq!(market.world.read::<(u64, u64)>(object, CALL_STORAGE, &arguments), answer);
         assert_eq!(market.call(BOB, object, CALL_STORAGE, &arguments), Ok(cbor(&answer)));
         answer

@@ -1,10 +1,13 @@
-//! Who pays for work, and how much at most. A [`Market`] audits the registry's books after every entry, and entries are a second apart.
+//! Who pays for work, and how much at most. A [`Market`] audits the registry's books after every
+//! entry, and entries are a second apart.
 
 use super::quotas::{Market, NONE, PRICES, key, kind};
 use super::*;
 use proptest::prelude::*;
 use smt_attacks::{Source, data};
-use smt_types::gas::{BURST_SECONDS, CALL_GAS, FEE_GAS, LEAST_GAS, MESSAGE_GAS, REPLY_GAS, Rates, Role, Shortage};
+use smt_types::gas::{
+    BURST_SECONDS, CALL_GAS, FEE_GAS, LEAST_GAS, MESSAGE_GAS, REPLY_GAS, Rates, Role, Shortage,
+};
 
 const CAT: u8 = 3;
 
@@ -16,7 +19,8 @@ const INVITE: u32 = 3;
 const DISMISS: u32 = 4;
 /// Schedules `BURN` for every second.
 const REPEAT: u32 = 5;
-/// Takes an address, and sends it a call of `NOTHING`, of `BURN`, of `BURN` with enough gas, or of `BOUNCE`.
+/// Takes an address, and sends it a call of `NOTHING`, of `BURN`, of `BURN` with enough gas, or of
+/// `BOUNCE`.
 const SEND: u32 = 6;
 const SEND_BURN: u32 = 7;
 const SEND_DECLARED: u32 = 8;
@@ -36,12 +40,17 @@ fn program() -> Vec<u8> {
     // The address is at 203, behind the heads of the array and of the string.
     let with_address = |body: &str| format!("(call $arguments (i32.const 200)) {body}");
     let send = |method: u32| {
-        with_address(&format!("(call $send (i32.const 203) (i32.const {method}) (i32.const 0) (i32.const 0))"))
+        with_address(&format!(
+            "(call $send (i32.const 203) (i32.const {method}) (i32.const 0) (i32.const 0))"
+        ))
     };
-    let burn = "(local.set $i (i32.const 1000000)) (loop $again (br_if $again (local.tee $i (i32.sub (local.get $i) (i32.const 1)))))";
+    let burn = "(local.set $i (i32.const 1000000)) (loop $again (br_if $again (local.tee $i \
+                (i32.sub (local.get $i) (i32.const 1)))))";
     let spawn = "(call $registry (i32.const 0)) (call $program (i32.const 67))
         (drop (call $invoke (i32.const 0) (i32.const 3) (i32.const 64) (i32.const 35)))";
-    let nest = with_address("(drop (call $invoke (i32.const 203) (i32.const 5) (i32.const 0) (i32.const 0)))");
+    let nest = with_address(
+        "(drop (call $invoke (i32.const 203) (i32.const 5) (i32.const 0) (i32.const 0)))",
+    );
     let methods = [
         (NOTHING, String::new()),
         (BURN, burn.into()),
@@ -49,7 +58,9 @@ fn program() -> Vec<u8> {
         (DISMISS, with_address("(call $sponsor (i32.const 203) (i32.const 0))")),
         (
             REPEAT,
-            "(drop (call $schedule (i64.const 0) (i64.const 1000) (i32.const 2) (i32.const 0) (i32.const 0)))".into(),
+            "(drop (call $schedule (i64.const 0) (i64.const 1000) (i32.const 2) (i32.const 0) \
+             (i32.const 0)))"
+                .into(),
         ),
         (SEND, send(NOTHING)),
         (SEND_BURN, send(BURN)),
@@ -57,7 +68,8 @@ fn program() -> Vec<u8> {
         (SEND_BOUNCE, send(BOUNCE)),
         (
             BOUNCE,
-            "(call $caller (i32.const 300)) (call $send (i32.const 300) (i32.const 10) (i32.const 0) (i32.const 0))"
+            "(call $caller (i32.const 300)) (call $send (i32.const 300) (i32.const 10) (i32.const \
+             0) (i32.const 0))"
                 .into(),
         ),
         (SPAWN, spawn.to_owned() + &with_address("(call $answer (i32.const 203) (i32.const 32))")),
@@ -66,13 +78,23 @@ fn program() -> Vec<u8> {
         (SPAWN_REPEAT, spawn.to_owned() + &nest),
         (DESTROY, "(call $destroy)".into()),
     ];
-    Source { methods: methods.into(), receiver: Some(RECEIVE), more: data(64, &[0x81, 0x58, 32]), ..Source::new(&[]) }
-        .module()
+    Source {
+        methods: methods.into(),
+        receiver: Some(RECEIVE),
+        more: data(64, &[0x81, 0x58, 32]),
+        ..Source::new(&[])
+    }
+    .module()
 }
 
 impl Market {
     fn buy_gas(&mut self, holder: Address, gas: u64) {
-        self.bring(self.world.live.registry, PRICES.price_of_gas(gas).unwrap().0, &gas_memo(&holder), 1);
+        self.bring(
+            self.world.live.registry,
+            PRICES.price_of_gas(gas).unwrap().0,
+            &gas_memo(&holder),
+            1,
+        );
         (0..2).for_each(|_| _ = self.step());
     }
 
@@ -81,7 +103,13 @@ impl Market {
     }
 
     /// What came of a call, unless it was not run.
-    fn offer_call(&mut self, caller: u8, object: Address, method: u32, arguments: &impl Serialize) -> Option<Ran> {
+    fn offer_call(
+        &mut self,
+        caller: u8,
+        object: Address,
+        method: u32,
+        arguments: &impl Serialize,
+    ) -> Option<Ran> {
         self.items(vec![Item::Operation(self.world.sign(caller, object, method, arguments))]).pop()
     }
 
@@ -100,13 +128,19 @@ impl Market {
 
     /// Runs entries of tasks until there are none for a minute. Returns how many there were.
     fn until_idle(&mut self) -> usize {
-        // Messages that answer each other last longest. Each pays its postage, and takes an entry to be delivered and one to run.
+        // Messages that answer each other last longest. Each pays its postage, and takes an entry
+        // to be delivered and one to run.
         let gas = PRICES.gas_for(self.world.live.balance(&self.world.live.registry)).unwrap();
         let (busy_max, mut busy, mut idle) = (100 + 3 * (gas / MESSAGE_GAS) as usize, 0, 0);
         while idle < 70 {
             (busy, idle) = if self.step() { (busy + 1, 0) } else { (busy, idle + 1) };
-            let sent: Vec<_> = self.outbox.extract_if(.., |credit| credit.payee.is_object()).collect();
-            self.world.live.apply(queue::arrivals(Epoch(self.world.live.ran), self.world.live.time_us(), &sent));
+            let sent: Vec<_> =
+                self.outbox.extract_if(.., |credit| credit.payee.is_object()).collect();
+            self.world.live.apply(queue::arrivals(
+                Epoch(self.world.live.ran),
+                self.world.live.time_us(),
+                &sent,
+            ));
             assert!(busy < busy_max, "the work does not end");
         }
         busy
@@ -135,17 +169,30 @@ fn a_call_costs_only_its_payer_and_waits_for_nothing_but_gas() {
     market.buy_gas(object, 4 * CALL_GAS);
     market.buy_gas(key(BOB), LEAST_GAS);
     let ran = market.items(vec![Item::Operation(signed)]).remove(0);
-    assert_eq!([object, key(BOB)].map(|holder| market.left(holder)), [4 * CALL_GAS - ran.notes.gas, LEAST_GAS]);
+    assert_eq!(
+        [object, key(BOB)].map(|holder| market.left(holder)),
+        [4 * CALL_GAS - ran.notes.gas, LEAST_GAS]
+    );
 
     market.world.payer = Payer::Caller;
     assert_eq!(
         (market.offer_call(CAT, object, BURN, &NONE), market.shortage(CAT, object)),
         (None, Some(Shortage::CallerEmpty))
     );
-    let attempt = Attempt { object, caller: key(BOB), method: BURN, arguments: &[0x80], fuel: MAX_FUEL, expires_us: 0 };
+    let attempt = Attempt {
+        object,
+        caller: key(BOB),
+        method: BURN,
+        arguments: &[0x80],
+        fuel: MAX_FUEL,
+        expires_us: 0,
+    };
     let expected = market.world.live.simulate(attempt, 0).unwrap().gas;
     let own = market.offer_call(BOB, object, BURN, &NONE).unwrap().notes.gas;
-    assert_eq!([object, key(BOB)].map(|holder| market.left(holder)), [4 * CALL_GAS - ran.notes.gas, LEAST_GAS - own]);
+    assert_eq!(
+        [object, key(BOB)].map(|holder| market.left(holder)),
+        [4 * CALL_GAS - ran.notes.gas, LEAST_GAS - own]
+    );
     assert!(expected.abs_diff(own) < 5_000, "{expected} was simulated, and {own} charged");
 }
 
@@ -154,7 +201,8 @@ fn the_fee_account_gets_exactly_the_price_of_spent_gas() {
     let (mut market, [object, _]) = market();
     market.buy_gas(object, 10 * CALL_GAS);
     let before = market.world.live.balance(&market.world.live.registry).0;
-    let spent: u64 = (0..100).map(|_| market.offer_call(ANN, object, NOTHING, &NONE).unwrap().notes.gas).sum();
+    let spent: u64 =
+        (0..100).map(|_| market.offer_call(ANN, object, NOTHING, &NONE).unwrap().notes.gas).sum();
     let paid = before - market.world.live.balance(&market.world.live.registry).0;
     assert!(spent / 100 < FEE_GAS / PRICES.fee.0, "each call costs less than a base unit");
     assert!((0..=1).contains(&(paid - spent * PRICES.fee.0 / FEE_GAS)));
@@ -169,19 +217,32 @@ fn a_flood_of_guests_costs_their_rate_and_half_the_refill_and_members_go_on() {
     let (before, rate) = (market.left(object), Rates::default().guests);
     for second in 1..=100 {
         market.offer_call(second + 10, object, BURN, &NONE);
-        assert!(before - market.left(object) <= (u64::from(second) + BURST_SECONDS) * rate + CALL_GAS + MAX_FUEL);
+        assert!(
+            before - market.left(object)
+                <= (u64::from(second) + BURST_SECONDS) * rate + CALL_GAS + MAX_FUEL
+        );
         assert_eq!(market.shortage(BOB, object), None);
         assert!(second != 30 || market.shortage(CAT, object) == Some(Shortage::GuestRate));
     }
-    assert_eq!((market.left(object), market.shortage(CAT, object)), (refill / 2, Some(Shortage::KeptForMembers)));
+    assert_eq!(
+        (market.left(object), market.shortage(CAT, object)),
+        (refill / 2, Some(Shortage::KeptForMembers))
+    );
     market.buy_gas(object, FEE_GAS);
     assert_eq!(market.world.live.gas(&object).kept, refill / 2, "a tiny refill unlocks nothing");
 
     (0..3).for_each(|_| drop(market.call(BOB, object, BURN, &NONE).unwrap()));
     market.name(object, INVITE, key(BOB));
-    assert_eq!(market.shortage(BOB, object), Some(Shortage::MemberRate), "another invitation does not renew the rate");
+    assert_eq!(
+        market.shortage(BOB, object),
+        Some(Shortage::MemberRate),
+        "another invitation does not renew the rate"
+    );
     market.name(object, DISMISS, key(BOB));
-    assert_eq!(market.world.live.funds(&object, &key(BOB), Payer::Object, 0).unwrap().role, Role::Guest);
+    assert_eq!(
+        market.world.live.funds(&object, &key(BOB), Payer::Object, 0).unwrap().role,
+        Role::Guest
+    );
 }
 
 #[test]
@@ -210,7 +271,11 @@ fn only_the_owner_sets_rates_and_takes_gas_back_and_a_seal_limits_both() {
         (None, Some(Shortage::NotSponsored))
     );
     market.registry(ANN, RegistryMethod::Seal, &(bytes(&object.0),)).unwrap();
-    assert_eq!(market.shortage(ANN, object), Some(Shortage::NotSponsored), "its owner is a guest now");
+    assert_eq!(
+        market.shortage(ANN, object),
+        Some(Shortage::NotSponsored),
+        "its owner is a guest now"
+    );
     assert_eq!(
         [
             market.set_rates(ANN, object, 4, 9),
@@ -235,7 +300,10 @@ fn a_loop_stops_with_its_gas_holds_up_no_message_and_goes_on_after_a_refill() {
     market.registry(ANN, RegistryMethod::Seal, &(bytes(&object.0),)).unwrap();
     for _ in 0..2 {
         assert!(market.until_idle() >= 6);
-        assert!(market.world.live.waits_for_gas(&object) && market.world.live.tasks(u64::MAX, 9).is_empty());
+        assert!(
+            market.world.live.waits_for_gas(&object)
+                && market.world.live.tasks(u64::MAX, 9).is_empty()
+        );
         let (left, balance) = (market.left(object), market.world.live.balance(&object).0);
         market.bring(object, 7, "", 1);
         assert_eq!(
@@ -261,7 +329,9 @@ fn what_guests_schedule_keeps_to_their_rate_and_holds_up_nobody_else() {
     market.call(ANN, object, REPEAT, &NONE).unwrap();
     let before = market.left(object);
     (0..20).for_each(|_| _ = market.step());
-    assert!(before - market.left(object) > 15 * 6_000_000 && market.world.live.waits_for_gas(&object));
+    assert!(
+        before - market.left(object) > 15 * 6_000_000 && market.world.live.waits_for_gas(&object)
+    );
 }
 
 #[test]
@@ -270,7 +340,9 @@ fn the_schedule_of_a_dismissed_member_becomes_a_guests() {
     market.buy_gas(object, 100 * CALL_GAS);
     market.set_rates(ANN, object, 1 << 40, 0);
     [BOB, CAT].into_iter().for_each(|member| market.name(object, INVITE, key(member)));
-    [BOB, CAT].into_iter().for_each(|member| drop(market.call(member, object, REPEAT, &NONE).unwrap()));
+    [BOB, CAT]
+        .into_iter()
+        .for_each(|member| drop(market.call(member, object, REPEAT, &NONE).unwrap()));
     market.name(object, DISMISS, key(BOB));
     (0..3).for_each(|_| _ = market.step());
     assert!(market.world.live.waits_for_gas(&object) && (0..5).all(|_| market.step()));
@@ -288,22 +360,34 @@ fn a_foreign_program_does_not_act_for_its_caller() {
     [object, foreign].into_iter().for_each(|holder| market.buy_gas(holder, 10 * CALL_GAS));
     market.set_rates(ANN, object, 0, 0);
     market.name(foreign, NEST, object);
-    assert_eq!((market.world.live.scheduled(&object), market.until_idle(), market.left(object)), (1, 0, 10 * CALL_GAS));
+    assert_eq!(
+        (market.world.live.scheduled(&object), market.until_idle(), market.left(object)),
+        (1, 0, 10 * CALL_GAS)
+    );
 }
 
 #[test]
 fn postage_pays_for_a_message_and_one_that_fails_costs_its_receiver_nothing() {
     let (mut market, [sender, receiver]) = market();
     [sender, receiver].into_iter().for_each(|holder| market.buy_gas(holder, 10 * CALL_GAS));
-    for (method, gas, refusal) in
-        [(SEND, MESSAGE_GAS, None), (SEND_BURN, MESSAGE_GAS, Some("out_of_fuel")), (SEND_DECLARED, 10_000_000, None)]
-    {
+    for (method, gas, refusal) in [
+        (SEND, MESSAGE_GAS, None),
+        (SEND_BURN, MESSAGE_GAS, Some("out_of_fuel")),
+        (SEND_DECLARED, 10_000_000, None),
+    ] {
         let before = market.left(sender);
         market.name(sender, method, receiver);
         let message = market.outbox.pop().unwrap();
-        market.world.live.apply(queue::arrivals(Epoch(market.world.live.ran), market.world.live.time_us(), &[message]));
+        market.world.live.apply(queue::arrivals(
+            Epoch(market.world.live.ran),
+            market.world.live.time_us(),
+            &[message],
+        ));
         market.work();
-        assert_eq!(market.outbox.last().unwrap().outcome().unwrap().err().map(|(kind, _)| kind).as_deref(), refusal);
+        assert_eq!(
+            market.outbox.last().unwrap().outcome().unwrap().err().map(|(kind, _)| kind).as_deref(),
+            refusal
+        );
         market.settle();
         assert!((0..REPLY_GAS).contains(&(before - market.left(sender) - gas - REPLY_GAS)));
         assert_eq!((market.left(receiver), market.world.live.pending(&sender)), (10 * CALL_GAS, 0));
@@ -316,7 +400,11 @@ fn messages_that_cause_messages_end_with_the_gas() {
     [one, two].into_iter().for_each(|holder| market.buy_gas(holder, LEAST_GAS));
     market.name(one, SEND_BOUNCE, two);
     assert!(market.until_idle() > 100);
-    assert!([one, two].iter().all(|object| market.left(*object) >= CALL_GAS && market.world.live.pending(object) == 0));
+    assert!(
+        [one, two].iter().all(
+            |object| market.left(*object) >= CALL_GAS && market.world.live.pending(object) == 0
+        )
+    );
 }
 
 #[test]
@@ -325,15 +413,22 @@ fn children_use_their_ancestors_gas_and_members_until_they_are_handed_over() {
     market.fund(lobby, 9);
     market.buy_gas(lobby, 3 * CALL_GAS);
     market.name(lobby, INVITE, key(BOB));
-    let mut spawn = |parent| Address(market.call(BOB, parent, SPAWN, &NONE).unwrap().try_into().unwrap());
+    let mut spawn =
+        |parent| Address(market.call(BOB, parent, SPAWN, &NONE).unwrap().try_into().unwrap());
     let [child, sibling] = [spawn(lobby), spawn(lobby)];
     assert_eq!(
-        market.world.live.funds(&child, &key(BOB), Payer::Object, 0).map(|funds| (funds.holder, funds.role)),
+        market
+            .world
+            .live
+            .funds(&child, &key(BOB), Payer::Object, 0)
+            .map(|funds| (funds.holder, funds.role)),
         Some((lobby, Role::Member))
     );
     assert_eq!(market.set_rates(ANN, child, 1, 1), "not_sponsor");
 
-    [child, sibling].into_iter().for_each(|object| drop(market.call(ANN, object, REPEAT, &NONE).unwrap()));
+    [child, sibling]
+        .into_iter()
+        .for_each(|object| drop(market.call(ANN, object, REPEAT, &NONE).unwrap()));
     market.until_idle();
     assert!(market.world.live.waits_for_gas(&child) && market.world.live.waits_for_gas(&sibling));
     market.buy_gas(child, 10 * CALL_GAS);
@@ -381,13 +476,16 @@ fn a_caller_who_pays_for_creating_and_destroying_a_child_costs_the_sponsor_nothi
 #[test]
 fn an_upgrade_to_the_same_program_does_not_change_who_pays_for_it() {
     let (mut market, _) = market();
-    let done = "(i32.store8 (i32.const 0) (i32.const 0xf5)) (call $answer (i32.const 0) (i32.const 1))";
+    let done =
+        "(i32.store8 (i32.const 0) (i32.const 0xf5)) (call $answer (i32.const 0) (i32.const 1))";
     let module = Source::new(&[(UPGRADE, done)]).module();
     market.publish(ANN, &module).unwrap();
     let object = market.create(ANN, &module).unwrap();
     market.fund(object, 8);
     market.buy_gas(object, LEAST_GAS);
-    market.registry(ANN, RegistryMethod::HandOver, &(bytes(&object.0), bytes(&key(ANN).0))).unwrap();
+    market
+        .registry(ANN, RegistryMethod::HandOver, &(bytes(&object.0), bytes(&key(ANN).0)))
+        .unwrap();
     market.upgrade(ANN, object, &module).unwrap();
     market.work();
     assert!(market.world.live.instance(&object).unwrap().program_bytes > 0);
@@ -396,7 +494,8 @@ fn an_upgrade_to_the_same_program_does_not_change_who_pays_for_it() {
 #[test]
 fn an_upgrade_without_gas_is_undone() {
     let (mut market, [object, _]) = market();
-    let done = "(i32.store8 (i32.const 0) (i32.const 0xf5)) (call $answer (i32.const 0) (i32.const 1))";
+    let done =
+        "(i32.store8 (i32.const 0) (i32.const 0xf5)) (call $answer (i32.const 0) (i32.const 1))";
     let mut methods: Vec<(u32, &str)> = (1..=DESTROY).map(|id| (id, "")).collect();
     methods.push((UPGRADE, done));
     let next = Source { receiver: Some(RECEIVE), ..Source::new(&methods) }.module();
@@ -405,7 +504,10 @@ fn an_upgrade_without_gas_is_undone() {
         market.upgrade(ANN, object, &next).unwrap();
         market.work();
         let instance = market.world.live.instance(&object).unwrap();
-        assert_eq!((instance.program == program_hash(&next), instance.error.contains("--gas")), (has_gas, !has_gas));
+        assert_eq!(
+            (instance.program == program_hash(&next), instance.error.contains("--gas")),
+            (has_gas, !has_gas)
+        );
         market.buy_gas(object, LEAST_GAS);
     }
 }
@@ -444,9 +546,12 @@ proptest! {
 fn a_swap_declares_enough_gas_for_objects_that_have_none() {
     let (mut market, _) = market();
     market.fund(key(ANN), 120);
-    let [token, exchange] = ["token", "exchange"].map(|name| market.world.publish(&module(name)).unwrap());
+    let [token, exchange] =
+        ["token", "exchange"].map(|name| market.world.publish(&module(name)).unwrap());
     let mut create = |program: Digest, arguments: Vec<u8>| {
-        let answer = market.registry(ANN, RegistryMethod::Create, &(bytes(&program.0), bytes(&arguments))).unwrap();
+        let answer = market
+            .registry(ANN, RegistryMethod::Create, &(bytes(&program.0), bytes(&arguments)))
+            .unwrap();
         let object = Address(answer[2..].try_into().unwrap());
         market.fund(object, 4);
         object
@@ -464,7 +569,10 @@ fn a_swap_declares_enough_gas_for_objects_that_have_none() {
     offer(&mut market, ANN, silver, 10_000, "reserve");
     // In the dearest swap, both the exchange and the silver have to put their padding back.
     offer(&mut market, ANN, silver, 1, "refused");
-    market.world.live.apply([(crate::objects::state::full_key(&exchange, b"spare\0").into(), None)].into());
+    market
+        .world
+        .live
+        .apply([(crate::objects::state::full_key(&exchange, b"spare\0").into(), None)].into());
     offer(&mut market, BOB, gold, 1_000, "900");
     assert_eq!(market.world.read::<u64>(silver, 2, &(bytes(&key(BOB).0),)), 906);
 }

@@ -1,4 +1,5 @@
-//! How objects begin and end, and scheduled calls that fail. A [`Market`] audits money and storage after every entry.
+//! How objects begin and end, and scheduled calls that fail. A [`Market`] audits money and storage
+//! after every entry.
 
 use super::quotas::{Market, NONE, PRICES, key, kind};
 use super::*;
@@ -17,22 +18,27 @@ const CREATE: &str = "(call $registry (i32.const 0)) (call $program (i32.const 6
 
 /// Fetches the result of `invoke` to 200, and passes a refusal on.
 const TRY: &str = "(call $arguments (i32.const 200))
-    (if (i32.load8_u (i32.const 200)) (then (call $answer (i32.const 201) (local.get $i)) (return (i32.const 1))))";
+    (if (i32.load8_u (i32.const 200)) (then (call $answer (i32.const 201) (local.get $i)) (return \
+                   (i32.const 1))))";
 
-const EACH_SECOND: &str =
-    "(drop (call $schedule (i64.const 0) (i64.const 1000) (i32.const 2) (i32.const 0) (i32.const 0)))";
+const EACH_SECOND: &str = "(drop (call $schedule (i64.const 0) (i64.const 1000) (i32.const 2) \
+                           (i32.const 0) (i32.const 0)))";
 
 /// Stores its caller, its seed and its arguments, in an entry that takes a second unit.
-const REMEMBER: &str =
-    "(call $caller (i32.const 1000)) (call $seed (i32.const 1032)) (call $arguments (i32.const 1064))
+const REMEMBER: &str = "(call $caller (i32.const 1000)) (call $seed (i32.const 1032)) (call \
+                        $arguments (i32.const 1064))
     (call $write (i32.const 64) (i32.const 1) (i32.const 1000) (i32.const 40000))";
 
 /// A program that creates objects of itself. Its tick fails while it has no money.
 fn lobby(init: &str) -> Vec<u8> {
-    let open = |to: u32| format!("{CREATE} {TRY} (memory.copy (i32.const {to}) (i32.const 203) (i32.const 32))");
+    let open = |to: u32| {
+        format!("{CREATE} {TRY} (memory.copy (i32.const {to}) (i32.const 203) (i32.const 32))")
+    };
     let open_two = open(900) + &open(932) + "(call $answer (i32.const 900) (i32.const 64))";
-    let close =
-        format!("(local.set $i (call $invoke (i32.const 900) (i32.const 4) (i32.const 0) (i32.const 0))) {TRY}");
+    let close = format!(
+        "(local.set $i (call $invoke (i32.const 900) (i32.const 4) (i32.const 0) (i32.const 0))) \
+         {TRY}"
+    );
     let close_twice = open(900) + &close + "(call $log (i32.const 65) (i32.const 1))" + &close;
     let methods = [
         (INIT, init),
@@ -43,7 +49,8 @@ fn lobby(init: &str) -> Vec<u8> {
         (CLOSE_AND_FAIL, "(call $destroy) unreachable"),
         (CLOSE_TWICE, &close_twice),
     ];
-    Source { receiver: Some(3), more: data(64, &[0x81, 0x58, 32]), ..Source::new(&methods) }.module()
+    Source { receiver: Some(3), more: data(64, &[0x81, 0x58, 32]), ..Source::new(&methods) }
+        .module()
 }
 
 fn published(prices: Option<Prices>, module: &[u8]) -> Market {
@@ -79,7 +86,14 @@ impl Market {
 fn init_runs_once_with_its_arguments_and_gets_the_storage_that_it_needs() {
     let create = |module: &[u8]| {
         let mut market = published(Some(PRICES), module);
-        (market.registry(ANN, RegistryMethod::Create, &(bytes(&program_hash(module).0), bytes(&[0x81, 7]))), market)
+        (
+            market.registry(
+                ANN,
+                RegistryMethod::Create,
+                &(bytes(&program_hash(module).0), bytes(&[0x81, 7])),
+            ),
+            market,
+        )
     };
     let (answer, mut market) = create(&lobby(REMEMBER));
     let object = Address(*answer.unwrap().last_chunk().unwrap());
@@ -103,7 +117,9 @@ fn an_init_that_fails_leaves_nothing() {
         let failure = market.create(ANN, &module).unwrap_err();
         assert!(failure.text.contains(words), "{failure:?}");
         assert!(!market.step() && market.world.live.units(&key(ANN)) == 30);
-        market.registry(ANN, RegistryMethod::RemoveProgram, &(bytes(&program_hash(&module).0),)).unwrap();
+        market
+            .registry(ANN, RegistryMethod::RemoveProgram, &(bytes(&program_hash(&module).0),))
+            .unwrap();
     }
 }
 
@@ -136,14 +152,19 @@ fn getters_create_and_destroy_nothing() {
     let mut trial = Trial::default();
     let lobby = trial.publish(&lobby("")).and_then(|program| trial.create(&program)).unwrap();
     for method in [OPEN_TWO, CLOSE] {
-        assert_eq!(kind(trial.live.query(&lobby, method, &[], 0, None).unwrap().outcome), "read_only");
+        assert_eq!(
+            kind(trial.live.query(&lobby, method, &[], 0, None).unwrap().outcome),
+            "read_only"
+        );
     }
 }
 
 #[test]
 fn an_operation_sees_at_once_what_it_has_created_and_destroyed() {
     let (mut market, lobby) = opened(None, "");
-    let ran = market.items(vec![Item::Operation(market.world.sign(BOB, lobby, CLOSE_TWICE, &NONE))]).remove(0);
+    let ran = market
+        .items(vec![Item::Operation(market.world.sign(BOB, lobby, CLOSE_TWICE, &NONE))])
+        .remove(0);
     assert_eq!((ran.notes.log.as_str(), kind(ran.outcome).as_str()), ("X\n", "unknown_object"));
 }
 
@@ -155,7 +176,10 @@ fn a_destroyed_object_leaves_no_money_and_no_row() {
         market.runs(3);
         market.bring(object, 20, "", 5);
         market.items(vec![Item::Deliver { epoch: Epoch(u64::MAX) }]);
-        assert!(market.call(BOB, object, CLOSE_AND_FAIL, &NONE).is_err() && market.world.live.has(&object));
+        assert!(
+            market.call(BOB, object, CLOSE_AND_FAIL, &NONE).is_err()
+                && market.world.live.has(&object)
+        );
         market.paid.clear();
         market.call(BOB, object, CLOSE, &NONE).unwrap();
         assert!(!market.world.live.has(&object));
@@ -165,7 +189,9 @@ fn a_destroyed_object_leaves_no_money_and_no_row() {
         // The lanes expire.
         market.world.live.ran += 1_000;
         market.step();
-        assert!(!market.world.live.all().any(|(key, _)| key.windows(32).any(|part| part == object.0)));
+        assert!(
+            !market.world.live.all().any(|(key, _)| key.windows(32).any(|part| part == object.0))
+        );
     }
 }
 
@@ -173,7 +199,8 @@ fn a_destroyed_object_leaves_no_money_and_no_row() {
 fn a_repeated_call_that_fails_backs_off_until_it_succeeds_or_its_program_changes() {
     let (mut market, object) = opened(Some(PRICES), EACH_SECOND);
     assert_eq!(market.runs(190), [1, 2, 4, 8, 16, 32, 64, 124, 184]);
-    let (Failing { method, failures, failure, .. }, next_us) = market.world.live.failing(&object).unwrap();
+    let (Failing { method, failures, failure, .. }, next_us) =
+        market.world.live.failing(&object).unwrap();
     assert_eq!((method, failures, failure.cause), (TICK, 9, Cause::Trapped));
     assert_eq!(next_us, Some(market.world.live.time_us() + 54_000_000));
     market.upgrade(ANN, object, &lobby(EACH_SECOND)).unwrap();

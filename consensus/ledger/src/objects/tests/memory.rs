@@ -1,4 +1,5 @@
-//! Measures the resident memory of accounts and of objects' entries, with the node's allocator. `docs/operate/limits.md` has the figures.
+//! Measures the resident memory of accounts and of objects' entries, with the node's allocator.
+//! `docs/operate/limits.md` has the figures.
 
 use super::*;
 use crate::ShardLedger;
@@ -14,7 +15,12 @@ fn alone(test: impl FnOnce()) {
         return test();
     }
     let mut again = std::process::Command::new(std::env::current_exe().unwrap());
-    again.args([std::thread::current().name().unwrap(), "--exact", "--include-ignored", "--nocapture"]);
+    again.args([
+        std::thread::current().name().unwrap(),
+        "--exact",
+        "--include-ignored",
+        "--nocapture",
+    ]);
     again.envs([
         ("SMT_TEST_ALONE", "1"),
         ("MIMALLOC_PURGE_DELAY", "0"),
@@ -41,19 +47,23 @@ fn assert_at_most(bytes_max: usize, before: usize, count: usize) {
 fn an_account_takes_225_bytes() {
     alone(|| {
         let genesis = Genesis::development(NetworkId(7), 0, Bounded::default(), Bounded::default());
-        let balances = (0..1_000_000u32).map(|number| (Address(row_key(&number.to_le_bytes())), Amount(1)));
+        let balances =
+            (0..1_000_000u32).map(|number| (Address(row_key(&number.to_le_bytes())), Amount(1)));
         let before = resident_bytes();
-        let (ledger, _) = ShardLedger::with_balances(ShardAddress::ROOT, &genesis, balances).unwrap();
+        let (ledger, _) =
+            ShardLedger::with_balances(ShardAddress::ROOT, &genesis, balances).unwrap();
         assert_at_most(225, before, ledger.account_count());
     });
 }
 
-/// A program appends to a list, with keys of 8 bytes and values of 16. The live state is always ahead of the cuts.
+/// A program appends to a list, with keys of 8 bytes and values of 16. The live state is always
+/// ahead of the cuts.
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn an_entry_of_24_bytes_takes_266() {
     alone(|| {
-        let write = "(i32.store8 (i32.const 7) (local.get $i)) (call $write (i32.const 0) (i32.const 8) (i32.const 0) (i32.const 16))";
+        let write = "(i32.store8 (i32.const 7) (local.get $i)) (call $write (i32.const 0) \
+                     (i32.const 8) (i32.const 0) (i32.const 16))";
         let source = Source::new(&[(
             WORK,
             &format!("(call $arguments (i32.const 0)) {}", while_fuel(MAX_FUEL - 1_000_000, write)),
@@ -62,7 +72,8 @@ fn an_entry_of_24_bytes_takes_266() {
         let program = trial.publish(&source.module()).unwrap();
         let object = trial.create(&program).unwrap();
         let start = (Rules::NEWEST, trial.live.states, LogPoint::default());
-        let mut objects = Objects::new(ShardAddress::ROOT, Limits::DEVELOPMENT, Epoch(0), start).unwrap();
+        let mut objects =
+            Objects::new(ShardAddress::ROOT, Limits::DEVELOPMENT, Epoch(0), start).unwrap();
         // It lacks the object, and only makes the entries.
         let mut world = World::new(Rules::NEWEST);
         let mut before = (0, 0);

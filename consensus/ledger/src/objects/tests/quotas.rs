@@ -8,7 +8,8 @@ use smt_types::limits::UNIT_BYTES;
 use smt_types::{Amount, Limits, PaymentId, Prices, Seq};
 use std::collections::BTreeMap;
 
-pub(super) const PRICES: Prices = Prices { fee: Amount(10), unit_price: Amount(100), units_max: 256 };
+pub(super) const PRICES: Prices =
+    Prices { fee: Amount(10), unit_price: Amount(100), units_max: 256 };
 pub(super) const NONE: [u8; 0] = [];
 
 pub(super) fn key(caller: u8) -> Address {
@@ -19,8 +20,9 @@ pub(super) fn kind(outcome: Outcome) -> String {
     outcome.err().map(|failure| failure.kind).unwrap_or_default()
 }
 
-/// A program whose `WORK` adds an entry of 8 KiB, whose `START` schedules that for much later, and whose method 4 deletes an entry. Each
-/// `version` above 0 converts the state by adding so many entries.
+/// A program whose `WORK` adds an entry of 8 KiB, whose `START` schedules that for much later, and
+/// whose method 4 deletes an entry. Each `version` above 0 converts the state by adding so many
+/// entries.
 fn filler(version: usize) -> Vec<u8> {
     let add = |index: usize| {
         format!(
@@ -29,13 +31,17 @@ fn filler(version: usize) -> Vec<u8> {
             9 + 256 * index
         )
     };
-    let later = "(drop (call $schedule (i64.const -1) (i64.const 0) (i32.const 2) (i32.const 0) (i32.const 7600)))";
-    let delete = "(drop (call $next (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 9000)))
+    let later = "(drop (call $schedule (i64.const -1) (i64.const 0) (i32.const 2) (i32.const 0) \
+                 (i32.const 7600)))";
+    let delete = "(drop (call $next (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 0) \
+                  (i32.const 9000)))
         (call $remove (i32.const 4) (i32.const 16))";
-    let done = "(i32.store8 (i32.const 0) (i32.const 0xf5)) (call $answer (i32.const 0) (i32.const 1))";
+    let done =
+        "(i32.store8 (i32.const 0) (i32.const 0xf5)) (call $answer (i32.const 0) (i32.const 1))";
     let convert = (0..version).map(add).collect::<String>() + done;
     let work = add(0);
-    let methods = [(UPGRADE, convert.as_str()), (START, later), (WORK, &work), (3, ""), (4, delete)];
+    let methods =
+        [(UPGRADE, convert.as_str()), (START, later), (WORK, &work), (3, ""), (4, delete)];
     Source { receiver: Some(3), ..Source::new(&methods[usize::from(version == 0)..]) }.module()
 }
 
@@ -61,15 +67,20 @@ impl Market {
         for credit in ran.iter().flat_map(|ran| &ran.notes.sent) {
             let fee = credit.fee(self.world.live.limits.fee()).0;
             let account = self.accounts.entry(credit.payer).or_default();
-            *account = account.checked_sub(credit.amount.0 + fee).expect("an object spends only what it has");
+            *account = account
+                .checked_sub(credit.amount.0 + fee)
+                .expect("an object spends only what it has");
             self.paid.extend(credit.has_money().then_some((credit.payee, credit.amount.0)));
             self.outbox.push(credit.clone());
         }
-        let endowed =
-            |object: &Address| self.world.endowed.filter(|_| *object == self.world.live.registry).unwrap_or(0);
+        let endowed = |object: &Address| {
+            self.world.endowed.filter(|_| *object == self.world.live.registry).unwrap_or(0)
+        };
         self.world
             .live
-            .audit(|object| Amount(self.accounts.get(object).copied().unwrap_or(0) + endowed(object)))
+            .audit(|object| {
+                Amount(self.accounts.get(object).copied().unwrap_or(0) + endowed(object))
+            })
             .unwrap();
         ran
     }
@@ -90,7 +101,8 @@ impl Market {
     pub(super) fn bring(&mut self, payee: Address, amount: u64, memo: &str, count: usize) {
         let content = Content::Memo(Bounded::new(memo.into()).unwrap());
         let (seq, payment) = (Seq(0), PaymentId(Digest::ZERO));
-        let credit = Credit { payer: key(ANN), seq, payment, payee, amount: Amount(amount), content };
+        let credit =
+            Credit { payer: key(ANN), seq, payment, payee, amount: Amount(amount), content };
         *self.accounts.entry(payee).or_default() += amount * count as u64;
         self.world.live.apply(queue::arrivals(
             Epoch(self.world.live.ran),
@@ -111,12 +123,23 @@ impl Market {
         self.pay(1 << 40, &funding_memo(&holder, Some(units)));
     }
 
-    pub(super) fn call(&mut self, caller: u8, object: Address, method: u32, arguments: &impl Serialize) -> Outcome {
+    pub(super) fn call(
+        &mut self,
+        caller: u8,
+        object: Address,
+        method: u32,
+        arguments: &impl Serialize,
+    ) -> Outcome {
         let signed = self.world.sign(caller, object, method, arguments);
         self.items(vec![Item::Operation(signed)]).remove(0).outcome
     }
 
-    pub(super) fn registry(&mut self, caller: u8, method: RegistryMethod, arguments: &impl Serialize) -> Outcome {
+    pub(super) fn registry(
+        &mut self,
+        caller: u8,
+        method: RegistryMethod,
+        arguments: &impl Serialize,
+    ) -> Outcome {
         self.call(caller, self.world.live.registry, method as u32, arguments)
     }
 
@@ -127,12 +150,17 @@ impl Market {
     }
 
     pub(super) fn create(&mut self, caller: u8, module: &[u8]) -> Result<Address, Failure> {
-        let answer = self.registry(caller, RegistryMethod::Create, &(bytes(&program_hash(module).0),))?;
+        let answer =
+            self.registry(caller, RegistryMethod::Create, &(bytes(&program_hash(module).0),))?;
         Ok(Address(answer[2..].try_into().unwrap()))
     }
 
     pub(super) fn upgrade(&mut self, caller: u8, object: Address, module: &[u8]) -> Outcome {
-        self.registry(caller, RegistryMethod::Upgrade, &(bytes(&object.0), bytes(&program_hash(module).0)))
+        self.registry(
+            caller,
+            RegistryMethod::Upgrade,
+            &(bytes(&object.0), bytes(&program_hash(module).0)),
+        )
     }
 
     pub(super) fn release(&mut self, caller: u8, holder: Address, units: u32) -> Outcome {
@@ -165,7 +193,9 @@ fn a_payment_buys_units_at_a_rising_price_and_the_rest_goes_back() {
     let memo = funding_memo(&key(BOB), Some(18));
     assert_eq!(market.pay(5_000, &memo), 5_000 - 16 * 100 - 2 * 200 - 10);
     let nowhere = funding_memo(&Address::of_object([1; 32]), None);
-    for (amount, memo) in [(5_000, memo.as_str()), (5_000, ""), (5_000, &nowhere), (199, &memo[..58])] {
+    for (amount, memo) in
+        [(5_000, memo.as_str()), (5_000, ""), (5_000, &nowhere), (199, &memo[..58])]
+    {
         assert_eq!(market.pay(amount, memo), amount, "a payment that buys nothing goes back whole");
     }
     assert_eq!(market.pay(205, &memo[..58]), 0);
@@ -178,7 +208,13 @@ fn a_payment_buys_units_at_a_rising_price_and_the_rest_goes_back() {
         market.bring(market.world.live.registry, 5_000, &funding_memo(&key(BOB), Some(units)), 1);
         let [ran] = &market.world.work()[..] else { panic!("one payment is one operation") };
         assert_eq!(kind(ran.outcome.clone()), refusal);
-        assert!(ran.notes.sent.iter().map(|credit| (credit.payee, credit.amount.0)).eq([(key(ANN), 5_000)]));
+        assert!(
+            ran.notes
+                .sent
+                .iter()
+                .map(|credit| (credit.payee, credit.amount.0))
+                .eq([(key(ANN), 5_000)])
+        );
     }
 }
 
@@ -186,8 +222,10 @@ fn a_payment_buys_units_at_a_rising_price_and_the_rest_goes_back() {
 fn an_object_that_buys_units_gets_its_change_with_the_answer() {
     let (mut market, object) = Market::with_object();
     let (registry, memo) = (market.world.live.registry, funding_memo(&key(BOB), Some(1)));
-    let (seq, payment, content) = (Seq(0), PaymentId(Digest::ZERO), Content::Memo(Bounded::truncated(memo.into())));
-    let credit = Credit { payer: object, seq, payment, payee: registry, amount: Amount(5_000), content };
+    let (seq, payment, content) =
+        (Seq(0), PaymentId(Digest::ZERO), Content::Memo(Bounded::truncated(memo.into())));
+    let credit =
+        Credit { payer: object, seq, payment, payee: registry, amount: Amount(5_000), content };
     *market.accounts.entry(registry).or_default() += 5_000;
     market.world.live.apply(queue::arrivals(Epoch(1), 0, &[credit]));
     let items = vec![Item::Deliver { epoch: Epoch(1) }, Item::Due { object: registry, call: 2 }];
@@ -206,7 +244,10 @@ fn runaway_state_ends_at_the_quota() {
         market.call(ANN, object, START, &NONE).unwrap();
         (0..4).for_each(|_| assert!(market.step()));
         let full = market.call(BOB, object, WORK, &NONE).unwrap_err();
-        assert!(full.kind == "state_full" && full.text.contains("object fund"), "{program}: {full:?}");
+        assert!(
+            full.kind == "state_full" && full.text.contains("object fund"),
+            "{program}: {full:?}"
+        );
         assert!((UNIT_BYTES..=30 * UNIT_BYTES).contains(&market.world.live.usage(&object).bytes()));
     }
 }
@@ -215,10 +256,14 @@ fn runaway_state_ends_at_the_quota() {
 fn a_full_object_can_shrink_and_schedules_count() {
     let (mut market, object) = Market::with_object();
     (0..4).for_each(|_| drop(market.call(BOB, object, WORK, &NONE).unwrap()));
-    assert_eq!([WORK, START].map(|method| kind(market.call(BOB, object, method, &NONE))), ["state_full"; 2]);
+    assert_eq!(
+        [WORK, START].map(|method| kind(market.call(BOB, object, method, &NONE))),
+        ["state_full"; 2]
+    );
     market.call(BOB, object, 4, &NONE).unwrap();
     market.call(BOB, object, 4, &NONE).unwrap();
-    let outcomes = [START, START, START, WORK].map(|method| kind(market.call(BOB, object, method, &NONE)));
+    let outcomes =
+        [START, START, START, WORK].map(|method| kind(market.call(BOB, object, method, &NONE)));
     assert_eq!(outcomes, ["", "", "state_full", "state_full"]);
     assert_eq!(kind(market.remove(ANN, object)), "not_empty");
 }
@@ -236,7 +281,10 @@ fn an_upgrade_reserves_its_copy_and_turns_back_if_the_new_state_does_not_fit() {
         market.work();
         assert_eq!(market.world.live.instance(&object).unwrap().error.is_empty(), is_enough);
         assert_eq!(market.world.live.entries(&object, &[], usize::MAX) == before, !is_enough);
-        assert_eq!(kind(market.remove_program(ANN, &filler(if is_enough { 8 } else { 0 }))), "in_use");
+        assert_eq!(
+            kind(market.remove_program(ANN, &filler(if is_enough { 8 } else { 0 }))),
+            "in_use"
+        );
     }
     market.remove_program(ANN, &filler(0)).unwrap();
 }
@@ -248,9 +296,14 @@ fn removing_everything_returns_all_deposits_but_the_fee() {
     market.fund(object, 40);
     let entry = |number: u16| (full_key(&object, &number.to_be_bytes()).into(), Some([].into()));
     market.world.live.apply((1_000..4_000).map(entry).collect());
-    let deposits: u64 = [key(ANN), object].iter().map(|holder| market.world.live.quota(holder).deposit.0).sum();
+    let deposits: u64 =
+        [key(ANN), object].iter().map(|holder| market.world.live.quota(holder).deposit.0).sum();
     assert_eq!(kind(market.release(ANN, object, 20)), "too_few_units");
-    let strangers = [market.remove(BOB, object), market.release(BOB, object, 1), market.release(BOB, key(ANN), 1)];
+    let strangers = [
+        market.remove(BOB, object),
+        market.release(BOB, object, 1),
+        market.release(BOB, key(ANN), 1),
+    ];
     assert_eq!(strangers.map(kind), ["not_owner"; 3]);
     assert_eq!(kind(market.remove_program(BOB, &filler(0))), "unknown_program");
     market.remove(ANN, object).unwrap();
@@ -258,8 +311,14 @@ fn removing_everything_returns_all_deposits_but_the_fee() {
     market.work();
     market.remove_program(ANN, &filler(0)).unwrap();
     assert_eq!(market.release(ANN, key(ANN), 55), Ok(cbor(&(deposits - 10))));
-    assert_eq!((market.world.live.units_in_use(), market.world.live.entries(&object, &[], 1)), (1, Vec::new()));
-    assert!(market.world.live.module(&program_hash(&filler(0))).is_none(), "the compiled module is gone too");
+    assert_eq!(
+        (market.world.live.units_in_use(), market.world.live.entries(&object, &[], 1)),
+        (1, Vec::new())
+    );
+    assert!(
+        market.world.live.module(&program_hash(&filler(0))).is_none(),
+        "the compiled module is gone too"
+    );
 }
 
 #[test]
@@ -267,7 +326,11 @@ fn a_publisher_withdraws_whatever_strangers_do_with_the_program() {
     let (mut market, own) = Market::with_object();
     let (module, cost) = (filler(0), program_cost(filler(0).len()));
     market.fund(key(BOB), units_for(cost));
-    assert_eq!(kind(market.create(BOB, &module).map(|_| Vec::new())), "", "his object fits into the same units");
+    assert_eq!(
+        kind(market.create(BOB, &module).map(|_| Vec::new())),
+        "",
+        "his object fits into the same units"
+    );
     assert_eq!(market.world.live.quota(&key(BOB)).units, 0, "it has paid for the whole program");
     market.fund(key(BOB), units_for(cost));
     let gift = market.create(BOB, &module).unwrap();
@@ -282,7 +345,10 @@ fn a_publisher_withdraws_whatever_strangers_do_with_the_program() {
     market.fund(own, units_for(cost));
     assert_eq!(hand_over(&mut market), "");
     market.remove_program(ANN, &module).unwrap();
-    assert_eq!((market.world.live.usage(&key(ANN)).bytes(), market.world.live.uploads(&key(ANN), 9).len()), (0, 0));
+    assert_eq!(
+        (market.world.live.usage(&key(ANN)).bytes(), market.world.live.uploads(&key(ANN), 9).len()),
+        (0, 0)
+    );
     market.call(BOB, gift, WORK, &NONE).unwrap();
     assert_eq!(market.world.live.program(&program_hash(&module)), Some(module));
 }
@@ -300,7 +366,10 @@ fn a_program_without_a_publisher_can_be_adopted_and_goes_with_its_last_object() 
     for (object, stays) in objects.into_iter().zip([true, false]) {
         market.remove(BOB, object).unwrap();
         market.work();
-        assert_eq!([market.world.live.module(&name).is_some(), market.world.live.program(&name).is_some()], [stays; 2]);
+        assert_eq!(
+            [market.world.live.module(&name).is_some(), market.world.live.program(&name).is_some()],
+            [stays; 2]
+        );
     }
     assert!(!market.world.live.all().any(|(key, _)| key.windows(32).any(|part| part == name.0)));
 }
@@ -310,7 +379,10 @@ fn a_sealed_object_keeps_its_storage() {
     let (mut market, object) = Market::with_object();
     market.registry(ANN, RegistryMethod::Seal, &(bytes(&object.0),)).unwrap();
     market.fund(object, 5);
-    assert_eq!([market.release(ANN, object, 1), market.remove(ANN, object)].map(kind), ["sealed"; 2]);
+    assert_eq!(
+        [market.release(ANN, object, 1), market.remove(ANN, object)].map(kind),
+        ["sealed"; 2]
+    );
     assert_eq!(market.world.live.units(&object), 5);
 }
 
@@ -318,7 +390,10 @@ fn a_sealed_object_keeps_its_storage() {
 fn only_the_built_in_object_whose_calls_cost_a_fee_has_weight() {
     let [priced, free] = [Some(PRICES), None].map(|prices| Market::new(prices).world.live);
     let table = built_in(ShardAddress::ROOT);
-    assert_eq!([priced.units(&priced.registry), priced.units(&table), free.units(&free.registry)], [256, 1, 1]);
+    assert_eq!(
+        [priced.units(&priced.registry), priced.units(&table), free.units(&free.registry)],
+        [256, 1, 1]
+    );
 }
 
 #[test]
@@ -335,7 +410,8 @@ fn waiting_messages_take_nothing_of_a_quota() {
 fn without_prices_the_uploads_of_a_stranger_hinder_nobody_else() {
     let mut market = Market::new(None);
     // One long part stands for many.
-    let junk = full_key(&market.world.live.registry, &records::part_key(&Digest::ZERO, &key(BOB), 0));
+    let junk =
+        full_key(&market.world.live.registry, &records::part_key(&Digest::ZERO, &key(BOB), 0));
     let rest = vec![0; (size::FREE_BYTES as usize - 1_000) / 3 * 2];
     market.world.live.apply([(junk.into(), Some(rest.into()))].into());
     assert_eq!(kind(market.publish(BOB, &filler(0))), "state_full");
@@ -395,11 +471,14 @@ fn users_leave_an_object_whose_storage_is_full() {
     let mut market = Market::new(Some(PRICES));
     market.fund(key(ANN), 64);
     let club = market.world.create("club");
-    let joins = (1..=40).map(|user| Item::Operation(market.world.sign(user, club, sdk::JOIN, &(1, "")))).collect();
+    let joins = (1..=40)
+        .map(|user| Item::Operation(market.world.sign(user, club, sdk::JOIN, &(1, ""))))
+        .collect();
     let joined = market.items(joins).iter().filter(|ran| ran.outcome.is_ok()).count();
     // A longer value takes the last bytes.
-    let grow =
-        |(user, len): (u8, usize)| Item::Operation(market.world.sign(user, club, sdk::JOIN, &(1, "a".repeat(len))));
+    let grow = |(user, len): (u8, usize)| {
+        Item::Operation(market.world.sign(user, club, sdk::JOIN, &(1, "a".repeat(len))))
+    };
     let longer = (2..).zip((0..10).rev().map(|bits| 1 << bits)).map(grow).collect();
     market.items(longer);
     assert_eq!(kind(market.call(ANN, club, sdk::JOIN, &(1, "some more"))), "state_full");

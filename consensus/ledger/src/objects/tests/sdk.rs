@@ -46,21 +46,41 @@ fn unit_tests_have_the_prices_and_limits_of_the_network() {
 #[test]
 fn a_unit_test_has_the_outcome_of_the_module_and_nearly_its_fuel() {
     let (module, mut club) = (module("club"), Local::<Club>::new(user(4)));
-    let mut calls =
-        vec![(1, cbor(&NONE)), (JOIN, cbor(&(1, "here"))), (JOIN, cbor(&(1, "here"))), (LEAVE, cbor(&(1,)))];
+    let mut calls = vec![
+        (1, cbor(&NONE)),
+        (JOIN, cbor(&(1, "here"))),
+        (JOIN, cbor(&(1, "here"))),
+        (LEAVE, cbor(&(1,))),
+    ];
     for (text, numbers) in [(0, 0), (120, 2), (2_000, 0), (10, 50)] {
-        calls.extend([(10, cbor(&(100, "a".repeat(text), numbers))), (11, cbor(&NONE)), (12, cbor(&(100,)))]);
+        calls.extend([
+            (10, cbor(&(100, "a".repeat(text), numbers))),
+            (11, cbor(&NONE)),
+            (12, cbor(&(100,))),
+        ]);
     }
-    calls.extend([(10, cbor(&(2_000, "", 0))), (12, cbor(&(5_000,))), (14, cbor(&(60_000,))), (15, cbor(&(50,)))]);
+    calls.extend([
+        (10, cbor(&(2_000, "", 0))),
+        (12, cbor(&(5_000,))),
+        (14, cbor(&(60_000,))),
+        (15, cbor(&(50,))),
+    ]);
     calls.push((JOIN, cbor(&(1, "too late"))));
-    calls.extend([5, 500_000].map(|declared| (16, cbor(&(100, bytes(&Address::of_object([1; 32]).0), declared)))));
+    calls.extend(
+        [5, 500_000]
+            .map(|declared| (16, cbor(&(100, bytes(&Address::of_object([1; 32]).0), declared)))),
+    );
     for (place, (method, arguments)) in calls.into_iter().enumerate() {
         let reply = dry_run(&module, &club.dry_run_request(user(4), method, &arguments)).unwrap();
         let (fuel, answer, failure): (u64, Vec<u8>, Option<(String, String)>) =
             smt_object::Data::from_bytes(&reply).unwrap();
         let local = club.call(user(4), method, &arguments).map_err(|refusal| refusal.kind);
         assert_eq!(local, failure.map_or(Ok(answer), |(kind, _)| Err(kind)), "call {place}");
-        assert!(club.fuel_used().abs_diff(fuel) < fuel / 5, "call {place}: {} instead of {fuel}", club.fuel_used());
+        assert!(
+            club.fuel_used().abs_diff(fuel) < fuel / 5,
+            "call {place}: {} instead of {fuel}",
+            club.fuel_used()
+        );
     }
 }
 
@@ -69,6 +89,7 @@ fn each_call_of_an_operation_draws_other_numbers() {
     let mut world = World::new(Rules::NEWEST);
     let club = world.create("club");
     let others: Vec<Value> = [1, 2].map(|seats| world.call(ANN, club, 3, &(seats,))).into();
-    let drawn: BTreeSet<u64> = (0..2).flat_map(|_| world.call::<Vec<u64>>(ANN, club, 1000, &(&others,))).collect();
+    let drawn: BTreeSet<u64> =
+        (0..2).flat_map(|_| world.call::<Vec<u64>>(ANN, club, 1000, &(&others,))).collect();
     assert_eq!(drawn.len(), 10);
 }

@@ -35,7 +35,8 @@ fn upgrade(world: &mut World, jobs: Address, program: Digest) -> String {
 
 fn sizes(world: &World, jobs: Address) -> [usize; 3] {
     let entries = world.live.entries(&jobs, &[], usize::MAX);
-    let prefixes = ["by_due", "ranked", "by_name"].map(|name| [b"jobs\0\xff", name.as_bytes()].concat());
+    let prefixes =
+        ["by_due", "ranked", "by_name"].map(|name| [b"jobs\0\xff", name.as_bytes()].concat());
     prefixes.map(|prefix| entries.iter().filter(|(key, _)| key.starts_with(&prefix)).count())
 }
 
@@ -45,7 +46,10 @@ fn an_upgrade_builds_and_drops_indexes_or_changes_nothing() {
     let (first, second) = (program_hash(&module("jobs")), world.publish(&module("jobs2")).unwrap());
     world.call::<()>(ANN, jobs, 1, &(5, 6, 0));
     let before = world.live.entries(&jobs, &[], usize::MAX);
-    assert_eq!(upgrade(&mut world, jobs, second), "two rows of `jobs` have the same `name`, but `by_name` is unique");
+    assert_eq!(
+        upgrade(&mut world, jobs, second),
+        "two rows of `jobs` have the same `name`, but `by_name` is unique"
+    );
     assert!(world.live.entries(&jobs, &[], usize::MAX) == before);
 
     world.call::<()>(ANN, jobs, 2, &(1_001,));
@@ -55,8 +59,12 @@ fn an_upgrade_builds_and_drops_indexes_or_changes_nothing() {
     // The first version has no `upgrade` method.
     assert_eq!(upgrade(&mut world, jobs, first), "");
     assert_eq!((sizes(&world, jobs), best(&world, jobs)), ([501, 1_000, 0], vec![1_000, 999, 998]));
-    let fill =
-        world.try_call(ANN, jobs, crate::objects::tables::FILL_INDEX, &(bytes(b"jobs\0\xffranked\0"), bytes(b"")));
+    let fill = world.try_call(
+        ANN,
+        jobs,
+        crate::objects::tables::FILL_INDEX,
+        &(bytes(b"jobs\0\xffranked\0"), bytes(b"")),
+    );
     assert_eq!(fill.unwrap_err().cause, Cause::UnknownMethod);
 }
 
@@ -76,7 +84,8 @@ fn large_rows_exhaust_neither_a_page_nor_an_upgrade() {
 #[test]
 fn a_watched_page_wakes_only_for_its_own_range() {
     let (mut world, jobs) = jobs();
-    let (earlier, page) = (world.live.ran(), world.live.query(&jobs, 3, &cbor(&FIRST_THREE), 0, None).unwrap());
+    let (earlier, page) =
+        (world.live.ran(), world.live.query(&jobs, 3, &cbor(&FIRST_THREE), 0, None).unwrap());
     // As texts, 1000 is among the first names, and 9999 the last.
     for (number, is_unchanged) in [(1_000, true), (9_999, false)] {
         world.call::<()>(ANN, jobs, 1, &(number, number + 1, 0));
@@ -90,7 +99,10 @@ fn tables_cost_about_what_the_book_says() {
     let (mut world, jobs) = jobs();
     let prices: Vec<u64> = world.call(ANN, jobs, 4, &[0u8; 0]);
     let book = [5_000, 5_000, 8_000, 15_000, 29_000, 28_000];
-    assert!(prices.iter().zip(book).all(|(price, book)| price.abs_diff(book) < book / 4), "{prices:?}");
+    assert!(
+        prices.iter().zip(book).all(|(price, book)| price.abs_diff(book) < book / 4),
+        "{prices:?}"
+    );
 }
 
 #[test]
@@ -100,12 +112,18 @@ fn pages_in_both_directions_have_exactly_the_entries_with_their_prefix() {
     let whole_key = &all.first().unwrap().0;
     for prefix in [&b""[..], b"jobs\0", b"jobs\0\xff", b"\0", b"\xff", whole_key] {
         for is_descending in [false, true] {
-            let mut wanted: Vec<_> = all.iter().filter(|(key, _)| key.starts_with(prefix)).cloned().collect();
+            let mut wanted: Vec<_> =
+                all.iter().filter(|(key, _)| key.starts_with(prefix)).cloned().collect();
             if is_descending {
                 wanted.reverse();
             }
-            let mut selection =
-                crate::objects::Selection { prefix, after: &[], is_descending, count: 70, bytes: usize::MAX };
+            let mut selection = crate::objects::Selection {
+                prefix,
+                after: &[],
+                is_descending,
+                count: 70,
+                bytes: usize::MAX,
+            };
             for page in wanted.chunks(selection.count) {
                 assert!(world.live.select(&jobs, selection) == page, "{selection:?}");
                 selection.after = &page.last().unwrap().0;

@@ -1,4 +1,5 @@
-//! Poseidon and Groth16 in the program `sdk/fixtures/verifier`. Each call runs in the engine and as a unit test, and both must agree.
+//! Poseidon and Groth16 in the program `sdk/fixtures/verifier`. Each call runs in the engine and as
+//! a unit test, and both must agree.
 
 #![allow(clippy::indexing_slicing, reason = "tests")]
 
@@ -33,9 +34,11 @@ impl Program {
 
     /// The answer, or the kind of the refusal.
     pub(super) fn call<A: Data>(&mut self, method: u32, arguments: impl Data) -> Result<A, String> {
-        let real = self.0.call(self.1, method, &arguments.to_bytes()).0.map_err(|failure| match failure.cause {
-            Cause::OutOfFuel => "out_of_fuel".into(),
-            _ => failure.kind,
+        let real = self.0.call(self.1, method, &arguments.to_bytes()).0.map_err(|failure| {
+            match failure.cause {
+                Cause::OutOfFuel => "out_of_fuel".into(),
+                _ => failure.kind,
+            }
         });
         let local = Local::<Verifier>::new(user(1)).call(user(1), method, &arguments.to_bytes());
         assert_eq!(real, local.map_err(|refusal| refusal.kind));
@@ -67,14 +70,19 @@ fn g2(logarithm: Fr) -> Vec<u8> {
 fn forge(inputs: &[Fr]) -> (Vec<Vec<u8>>, Vec<Vec<u8>>, Vec<Element>) {
     let [alpha, beta, gamma, delta] = TRAPDOOR.map(Fr::from);
     let ic: Vec<Fr> = (FIRST_IC..).take(inputs.len() + 1).map(Fr::from).collect();
-    let public = ic[0] + inputs.iter().zip(&ic[1..]).map(|(input, factor)| *input * factor).sum::<Fr>();
+    let public =
+        ic[0] + inputs.iter().zip(&ic[1..]).map(|(input, factor)| *input * factor).sum::<Fr>();
     let [a, b] = [101u64, 103].map(Fr::from);
     let proof = vec![g1(a), g2(b), g1((a * b - alpha * beta - public * gamma) / delta)];
-    let key = [g1(alpha), g2(beta), g2(gamma), g2(delta)].into_iter().chain(ic.into_iter().map(g1)).collect();
+    let key = [g1(alpha), g2(beta), g2(gamma), g2(delta)]
+        .into_iter()
+        .chain(ic.into_iter().map(g1))
+        .collect();
     (key, proof, inputs.iter().map(|input| *Field::from_ark(input).as_bytes()).collect())
 }
 
-/// What must not pass for this point: infinity, other lengths, off the curve, outside the subgroup, and its other spellings.
+/// What must not pass for this point: infinity, other lengths, off the curve, outside the subgroup,
+/// and its other spellings.
 fn spoil(point: &[u8]) -> Vec<Vec<u8>> {
     let mut all = vec![vec![0; point.len()], point[1..].to_vec(), [point, &[0]].concat()];
     for at in (0..point.len()).step_by(32) {
@@ -85,7 +93,9 @@ fn spoil(point: &[u8]) -> Vec<Vec<u8>> {
         }
     }
     if point.len() == 128 {
-        let outside = (1u64..).find_map(|x| G2Affine::get_point_from_x_unchecked(Fq2::from(x), true)).unwrap();
+        let outside = (1u64..)
+            .find_map(|x| G2Affine::get_point_from_x_unchecked(Fq2::from(x), true))
+            .unwrap();
         assert!(outside.is_on_curve() && !outside.mul_bigint(Fr::MODULUS).into_affine().is_zero());
         all.push(g2_bytes(&outside));
     }
@@ -94,8 +104,11 @@ fn spoil(point: &[u8]) -> Vec<Vec<u8>> {
 
 /// The bytes of these points, with each of them spoilt in each way.
 fn spoilt(points: &[Vec<u8>]) -> Vec<Vec<u8>> {
-    let with = |at: usize, other| [points[..at].concat(), other, points[at + 1..].concat()].concat();
-    (0..points.len()).flat_map(|at| spoil(&points[at]).into_iter().map(move |other| with(at, other))).collect()
+    let with =
+        |at: usize, other| [points[..at].concat(), other, points[at + 1..].concat()].concat();
+    (0..points.len())
+        .flat_map(|at| spoil(&points[at]).into_iter().map(move |other| with(at, other)))
+        .collect()
 }
 
 #[test]
@@ -104,7 +117,8 @@ fn a_proof_of_snarkjs_for_a_circuit_of_circomlib_is_accepted() {
     let proof = include_str!("../../../../../sdk/fixtures/verifier/snarkjs/proof.json");
     let public = include_str!("../../../../../sdk/fixtures/verifier/snarkjs/public.json");
     let (mut program, public) = (program(), serde_json::from_str::<Vec<String>>(public).unwrap());
-    let mut verify = |public: Vec<String>| program.call(3, (key.to_owned(), proof.to_owned(), public));
+    let mut verify =
+        |public: Vec<String>| program.call(3, (key.to_owned(), proof.to_owned(), public));
     assert_eq!(verify(public.clone()), Ok(true));
     for index in 0..public.len() {
         let mut other = public.clone();
@@ -115,16 +129,24 @@ fn a_proof_of_snarkjs_for_a_circuit_of_circomlib_is_accepted() {
 
 #[test]
 fn hashes_of_all_widths_are_those_of_circomlib() {
-    let vectors: Value = serde_json::from_str(include_str!("../../../../crypto/vectors/poseidon.json")).unwrap();
+    let vectors: Value =
+        serde_json::from_str(include_str!("../../../../crypto/vectors/poseidon.json")).unwrap();
     let number = |text: &Value| element_from_decimal(text.as_str().unwrap()).unwrap();
     let (mut program, mut widths) = (program(), std::collections::BTreeSet::new());
     for vector in vectors["hashes"].as_array().unwrap() {
-        let inputs: Vec<Element> = vector["inputs"].as_array().unwrap().iter().map(number).collect();
+        let inputs: Vec<Element> =
+            vector["inputs"].as_array().unwrap().iter().map(number).collect();
         widths.insert(inputs.len());
         assert_eq!(program.hash(inputs), Ok(number(&vector["hash"])));
     }
     assert!(widths.into_iter().eq(1..=12));
-    for inputs in [vec![], vec![element(1); 13], vec![element(1); 1_500], vec![element(1), MODULUS], vec![[255; 32]]] {
+    for inputs in [
+        vec![],
+        vec![element(1); 13],
+        vec![element(1); 1_500],
+        vec![element(1), MODULUS],
+        vec![[255; 32]],
+    ] {
         assert_eq!(program.hash(inputs), Err("bad_element".into()));
     }
 }
@@ -134,9 +156,20 @@ fn proofs_with_few_and_many_inputs_fit_a_call() {
     let mut program = program();
     let cancelling = -Fr::from(FIRST_IC) / Fr::from(FIRST_IC + 1);
     let most_bits = Fr::from_be_bytes_mod_order(&[&[0x1f][..], &[255; 31]].concat());
-    for inputs in [vec![], vec![cancelling], vec![-Fr::from(1); 2], vec![most_bits; 128], vec![Fr::from(1); 512]] {
+    for inputs in [
+        vec![],
+        vec![cancelling],
+        vec![-Fr::from(1); 2],
+        vec![most_bits; 128],
+        vec![Fr::from(1); 512],
+    ] {
         let (key, proof, inputs) = forge(&inputs);
-        assert_eq!(program.verify(&key.concat(), &proof.concat(), &inputs), Ok(true), "{} inputs", inputs.len());
+        assert_eq!(
+            program.verify(&key.concat(), &proof.concat(), &inputs),
+            Ok(true),
+            "{} inputs",
+            inputs.len()
+        );
     }
     let (key, proof, inputs) = forge(&[most_bits; 200]);
     assert_eq!(program.verify(&key.concat(), &proof.concat(), &inputs), Err("out_of_fuel".into()));
@@ -150,8 +183,13 @@ fn no_bad_point_passes_in_a_key_or_a_proof() {
         assert_eq!(program.verify(&key.concat(), &proof, &inputs), Ok(false));
     }
     let gamma = Fr::from(TRAPDOOR[2]);
-    let forgeable = [gamma, -gamma].map(|delta| [key[..3].concat(), g2(delta), key[4..].concat()].concat());
-    for key in spoilt(&key).into_iter().chain(forgeable).chain((0..key.len()).map(|count| key[..count].concat())) {
+    let forgeable =
+        [gamma, -gamma].map(|delta| [key[..3].concat(), g2(delta), key[4..].concat()].concat());
+    for key in spoilt(&key)
+        .into_iter()
+        .chain(forgeable)
+        .chain((0..key.len()).map(|count| key[..count].concat()))
+    {
         assert_eq!(program.verify(&key, &proof.concat(), &inputs), Err("bad_verifying_key".into()));
     }
 }
@@ -178,7 +216,8 @@ fn an_input_of_zero_cannot_be_written_as_the_modulus_or_left_out() {
 /// A refusal would be quick, and the measurement of these programs would mean nothing.
 #[test]
 fn the_costly_proofs_and_signatures_are_valid() {
-    for name in ["proofs", "proofs-with-full-inputs", "proofs-with-many-inputs", "ed25519", "p256"] {
+    for name in ["proofs", "proofs-with-full-inputs", "proofs-with-many-inputs", "ed25519", "p256"]
+    {
         let (_, module) = COSTLY.iter().find(|(other, _)| *other == name).unwrap();
         let Program(mut trial, object) = Program::new(&module());
         let (outcome, fuel) = trial.call(object, WORK, &[]);

@@ -1,9 +1,11 @@
-//! Random calls, made as a replica makes them. After each, the indexes and counters must be those that the lanes give.
+//! Random calls, made as a replica makes them. After each, the indexes and counters must be those
+//! that the lanes give.
 
 use super::*;
 use smt_types::{Address, Bounded, NetworkId, PublicKey, Signature};
 
-/// An operation in one of nine lanes, three at each object. Object 0 stands for members' own operations.
+/// An operation in one of nine lanes, three at each object. Object 0 stands for members' own
+/// operations.
 fn operation(lane: u64, seq: u64, expires_us: u64) -> Operation {
     let (object, caller) = (Address([lane as u8 / 3; 32]), PublicKey::from_bytes([9; 32]).unwrap());
     let (network, seq, arguments) = (NetworkId(0), Seq(seq), Bounded::default());
@@ -31,24 +33,39 @@ fn check(pool: &Pool, now: u64, at: &str) {
             turn = seq.next().filter(|_| is_in_turn);
             let portion = model.portions.entry(waiting.from).or_default();
             let taken = slots(&waiting.signed);
-            (portion.all, portion.early) = (portion.all + taken, portion.early + taken * usize::from(!is_in_turn));
+            (portion.all, portion.early) =
+                (portion.all + taken, portion.early + taken * usize::from(!is_in_turn));
             let holding = portion.holdings.entry(lane.share).or_default();
             (holding.weight, holding.slots) = (2, holding.slots + taken);
             holding.operations.insert(waiting.number, (*key, *seq));
             model.count += 1;
         }
-        assert_eq!(lane.ready_since.is_some(), lane.operations.values().next().unwrap().is_in_turn, "{at}: since");
+        assert_eq!(
+            lane.ready_since.is_some(),
+            lane.operations.values().next().unwrap().is_in_turn,
+            "{at}: since"
+        );
         assert!(lane.place.is_some() || !lane.clone().find_unlisted(now), "{at}: not in line");
-        lane.ready_since.map(|since| model.ready.entry(lane.share).or_default().insert((since, *key)));
+        lane.ready_since
+            .map(|since| model.ready.entry(lane.share).or_default().insert((since, *key)));
         lane.place.map(|place| model.lines.entry(lane.share).or_default().insert(place, *key));
     }
-    assert_eq!((&pool.ready, &pool.lines, pool.count), (&model.ready, &model.lines, model.count), "{at}");
+    assert_eq!(
+        (&pool.ready, &pool.lines, pool.count),
+        (&model.ready, &model.lines, model.count),
+        "{at}"
+    );
     for (from, portion) in &pool.portions {
-        let held = pool.lanes.values().flat_map(|lane| lane.operations.values()).filter(|held| held.from == *from);
+        let held = pool
+            .lanes
+            .values()
+            .flat_map(|lane| lane.operations.values())
+            .filter(|held| held.from == *from);
         let bytes: usize = held.map(|held| held.signed.operation.arguments.len()).sum();
         assert!(bytes < 12 * SLOT_BYTES + (64 << 10), "{at}: {bytes} bytes");
         let Portion { all, early, holdings, .. } = model.portions.remove(from).unwrap_or_default();
-        let loads = holdings.iter().map(|(share, held)| (load(held.slots, held.weight), *share)).collect();
+        let loads =
+            holdings.iter().map(|(share, held)| (load(held.slots, held.weight), *share)).collect();
         assert_eq!((portion.all, portion.early), (all, early), "{at}");
         assert_eq!((&portion.holdings, &portion.loads), (&holdings, &loads), "{at}");
     }
@@ -59,16 +76,22 @@ fn indexes_and_counters_follow_the_lanes() {
     for seed in 1..=100u64 {
         let mut bits = seed;
         let mut draw = |below: u64| {
-            bits = bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            bits = bits
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             (bits >> 33) % below
         };
         let (mut pool, mut now, mut next, mut is_open) = (Pool::default(), 0, [0; 9], [true; 3]);
         for step in 0..400 {
             now += draw(300_000);
-            let (at, lane, call) = (format!("seed {seed}, step {step}"), draw(9) as usize, draw(20));
-            let operation = operation(lane as u64, next[lane] + draw(4), now + 1 + draw(30_000_000));
-            let (key, seq, share) = (operation.lane_id(), operation.seq, Share::Members(operation.object));
-            // The ledger changes: an operation runs, a lane is forgotten (even at once), an object closes or opens.
+            let (at, lane, call) =
+                (format!("seed {seed}, step {step}"), draw(9) as usize, draw(20));
+            let operation =
+                operation(lane as u64, next[lane] + draw(4), now + 1 + draw(30_000_000));
+            let (key, seq, share) =
+                (operation.lane_id(), operation.seq, Share::Members(operation.object));
+            // The ledger changes: an operation runs, a lane is forgotten (even at once), an object
+            // closes or opens.
             let ran = Seq(next[lane]);
             match call {
                 0..3 if is_open[lane / 3] => next[lane] = if draw(8) == 0 { 0 } else { ran.0 + 1 },
@@ -77,7 +100,8 @@ fn indexes_and_counters_follow_the_lanes() {
                 _ => {}
             }
             let ledger = |key: &LaneId| {
-                let (next, is_open) = (Seq(next[key.lane as usize]), is_open[key.lane as usize / 3]);
+                let (next, is_open) =
+                    (Seq(next[key.lane as usize]), is_open[key.lane as usize / 3]);
                 (key.lane >= 3).then_some(LaneState { next, until_us: u64::MAX, is_open })
             };
             let state = ledger(&key);
@@ -88,21 +112,42 @@ fn indexes_and_counters_follow_the_lanes() {
                 5 if state.is_none() => drop(pool.remove(&key, seq)),
                 5 => pool.unlist(&key, seq),
                 6 => drop(pool.expired(now, now)),
-                7 | 8 if pool.has_ready(&share, (now, now), ledger) => assert!(pool.take(&share).is_some(), "{at}"),
+                7 | 8 if pool.has_ready(&share, (now, now), ledger) => {
+                    assert!(pool.take(&share).is_some(), "{at}")
+                }
                 9 => {
                     let tries = |pool: &Pool| -> u32 {
-                        pool.lanes.values().flat_map(|lane| lane.operations.values()).map(|held| held.tries).sum()
+                        pool.lanes
+                            .values()
+                            .flat_map(|lane| lane.operations.values())
+                            .map(|held| held.tries)
+                            .sum()
                     };
-                    let (before, (own, others)) = (tries(&pool), pool.again(now, RoundTrip::NEAR, ReplicaIndex(0)));
-                    assert_eq!(tries(&pool) - before, (own.len() + others.len()) as u32, "{at}: a try without a copy");
+                    let (before, (own, others)) =
+                        (tries(&pool), pool.again(now, RoundTrip::NEAR, ReplicaIndex(0)));
+                    assert_eq!(
+                        tries(&pool) - before,
+                        (own.len() + others.len()) as u32,
+                        "{at}: a try without a copy"
+                    );
                 }
                 _ => {
                     state.and_then(|_| pool.give_way(&operation, now));
                     check(&pool, now, &at);
                     // Portions of twelve fill up.
-                    let claim = Claim { from: ReplicaIndex(draw(2) as _), members: POOL_MAX / 12, share, weight: 2 };
-                    if pool.get_mut(&key, seq).is_none() && pool.has_room(&claim, &key, seq, state) {
-                        let arguments = Bounded::truncated(vec![0; [0, 0, 0, 9_000, 64 << 10][draw(5) as usize]]);
+                    let claim = Claim {
+                        from: ReplicaIndex(draw(2) as _),
+                        members: POOL_MAX / 12,
+                        share,
+                        weight: 2,
+                    };
+                    if pool.get_mut(&key, seq).is_none() && pool.has_room(&claim, &key, seq, state)
+                    {
+                        let arguments = Bounded::truncated(vec![
+                            0;
+                            [0, 0, 0, 9_000, 64 << 10]
+                                [draw(5) as usize]
+                        ]);
                         let operation = Operation { arguments, ..operation };
                         let signed = SignedOperation { operation, signature: Signature([0; 64]) };
                         pool.insert(now, now, &claim, signed, state);
@@ -116,7 +161,13 @@ fn indexes_and_counters_follow_the_lanes() {
 
 fn insert(pool: &mut Pool, now: u64, operation: Operation, state: Option<LaneState>) {
     let claim = Claim { from: ReplicaIndex(0), members: 3, share: Share::Confirmations, weight: 1 };
-    pool.insert(now, now, &claim, SignedOperation { operation, signature: Signature([0; 64]) }, state);
+    pool.insert(
+        now,
+        now,
+        &claim,
+        SignedOperation { operation, signature: Signature([0; 64]) },
+        state,
+    );
 }
 
 #[test]
@@ -124,15 +175,19 @@ fn a_members_operations_are_listed_as_they_came() {
     let mut pool = Pool::default();
     [5, 9, 1].into_iter().for_each(|seq| insert(&mut pool, 0, operation(0, seq, 1), None));
     let share = Share::Confirmations;
-    let listed = std::iter::from_fn(|| pool.has_ready(&share, (0, 0), |_| None).then(|| pool.take(&share))?);
+    let listed = std::iter::from_fn(|| {
+        pool.has_ready(&share, (0, 0), |_| None).then(|| pool.take(&share))?
+    });
     assert_eq!(listed.map(|signed| signed.operation.seq.0).collect::<Vec<_>>(), [5, 9, 1]);
 }
 
 #[test]
 fn the_oldest_lane_is_sent_again_whatever_its_number() {
-    let (mut pool, state) = (Pool::default(), LaneState { next: Seq(0), until_us: u64::MAX, is_open: true });
+    let (mut pool, state) =
+        (Pool::default(), LaneState { next: Seq(0), until_us: u64::MAX, is_open: true });
     (0..100).for_each(|now| insert(&mut pool, now, operation(99 - now, 0, u64::MAX), Some(state)));
-    let [.., last] = [1, 2, 3].map(|round| pool.again(round * 5_000_000, RoundTrip::NEAR, ReplicaIndex(0)).0);
+    let [.., last] =
+        [1, 2, 3].map(|round| pool.again(round * 5_000_000, RoundTrip::NEAR, ReplicaIndex(0)).0);
     assert_eq!((last.len(), last[0].operation.lane), (AGAIN_MAX, 99));
 }
 
@@ -141,5 +196,8 @@ fn a_silent_log_cuts_the_pause_between_sweeps_short_once() {
     let mut pool = Pool::default();
     (0..100).for_each(|seq| insert(&mut pool, 0, operation(0, seq, 1), None));
     let sweeps = [(1, None), (2, None), (3, Some(4)), (4, Some(4)), (5, Some(4))];
-    assert_eq!(sweeps.map(|(now, urgent_at)| pool.start_sweep(now, urgent_at)), [true, false, false, true, false]);
+    assert_eq!(
+        sweeps.map(|(now, urgent_at)| pool.start_sweep(now, urgent_at)),
+        [true, false, false, true, false]
+    );
 }

@@ -25,7 +25,9 @@ fn ahead_s(lab: &Lab) -> u64 {
 #[test]
 fn a_replica_with_a_wrong_clock_signs_nothing_and_is_of_use_once_corrected() {
     // The first sequencer and another replica; ahead and behind; from the start and by a jump.
-    for (wrong, ahead_us, jumps) in [(0, DAY_US, false), (2, DAY_US, true), (0, 7_000_000, true), (2, -DAY_US, false)] {
+    for (wrong, ahead_us, jumps) in
+        [(0, DAY_US, false), (2, DAY_US, true), (0, 7_000_000, true), (2, -DAY_US, false)]
+    {
         let mut lab = Lab::new(0);
         lab.live(1_500_000, |_| true);
         lab.places[wrong].ahead_us = ahead_us;
@@ -34,22 +36,33 @@ fn a_replica_with_a_wrong_clock_signs_nothing_and_is_of_use_once_corrected() {
         }
         lab.submit(wrong, &pay(&lab.owner(0, 5), 0, lab.owner(0, 6).address, 5));
         let signs_nothing = |mail: &Mail| {
-            let is_signed = matches!(mail.message.kind(), "vote" | "report" | "proposal" | "cut_vote" | "log_vote");
-            let is_own =
-                matches!(&mail.message, Message::Batch(batch, _) if usize::from(batch.header.gateway.0) == wrong);
+            let is_signed = matches!(
+                mail.message.kind(),
+                "vote" | "report" | "proposal" | "cut_vote" | "log_vote"
+            );
+            let is_own = matches!(&mail.message, Message::Batch(batch, _) if usize::from(batch.header.gateway.0) == wrong);
             assert!(mail.from != wrong || !(is_signed || is_own), "{mail:?}");
             true
         };
         lab.operate(1, 1, &call(&lab, 0, 0));
         lab.live(4 * SECOND, signs_nothing);
-        assert!(is_answered(&lab, 1) && epoch(&lab, wrong) + 1 >= epoch(&lab, 1), "the others go on, and it follows");
+        assert!(
+            is_answered(&lab, 1) && epoch(&lab, wrong) + 1 >= epoch(&lab, 1),
+            "the others go on, and it follows"
+        );
 
         let status = lab.replica(wrong).clock();
-        assert!(status.is_wrong() && status.ahead_us.unwrap().abs_diff(ahead_us) < 10_000, "{status:?}");
+        assert!(
+            status.is_wrong() && status.ahead_us.unwrap().abs_diff(ahead_us) < 10_000,
+            "{status:?}"
+        );
         assert!(lab.replica(1).clock().is_confirmed);
         lab.operate(wrong, 2, &call(&lab, 0, 1));
         let refusal = &lab.done.last().unwrap().2;
-        assert!(matches!(refusal, Err(Unordered::NotVoting(why)) if why.contains("this clock is")), "{refusal:?}");
+        assert!(
+            matches!(refusal, Err(Unordered::NotVoting(why)) if why.contains("this clock is")),
+            "{refusal:?}"
+        );
 
         restart_with(&mut lab, [wrong], 0);
         lab.stop(1);
@@ -78,10 +91,13 @@ fn liars_cannot_make_a_right_clock_look_wrong() {
     assert_works(&mut lab, &[0, 6]);
 }
 
-/// All replicas of a development network share one clock. Whatever was under way when it is corrected, the network goes on.
+/// All replicas of a development network share one clock. Whatever was under way when it is
+/// corrected, the network goes on.
 #[test]
 fn a_network_goes_on_after_all_its_clocks_are_set_back() {
-    for (replicas, lost) in [(3, "none"), (3, "batch"), (3, "entry"), (3, "report"), (3, "cut_vote"), (4, "cut_vote")] {
+    for (replicas, lost) in
+        [(3, "none"), (3, "batch"), (3, "entry"), (3, "report"), (3, "cut_vote"), (4, "cut_vote")]
+    {
         let mut lab = Lab::with(1, replicas);
         let (all, other) = (0..lab.places.len(), usize::from(replicas));
         restart_with(&mut lab, all.clone(), DAY_US);
@@ -99,11 +115,12 @@ fn a_network_goes_on_after_all_its_clocks_are_set_back() {
     }
 }
 
-/// Two clocks of the first shard are an hour ahead for three seconds. Returns how many of 100 calls run after the correction, and after how many
-/// seconds a payment to another shard has arrived.
+/// Two clocks of the first shard are an hour ahead for three seconds. Returns how many of 100 calls
+/// run after the correction, and after how many seconds a payment to another shard has arrived.
 fn after_an_hour_ahead() -> (usize, Option<u64>) {
     // One second of this budget lasts for about thirty calls.
-    let mut lab = Lab::of(&shape_with(1, 3, Limits { bytes_per_second: 256 << 10, ..Limits::DEVELOPMENT }));
+    let mut lab =
+        Lab::of(&shape_with(1, 3, Limits { bytes_per_second: 256 << 10, ..Limits::DEVELOPMENT }));
     restart_with(&mut lab, [0, 1], DAY_US / 24);
     lab.live(3 * SECOND, |_| true);
     restart_with(&mut lab, [0, 1], 0);
@@ -111,11 +128,16 @@ fn after_an_hour_ahead() -> (usize, Option<u64>) {
     lab.submit(0, &pay(&lab.owner(0, 0), 0, lab.owner(3, 0).address, 5));
     let mut arrived_s = None;
     for second in 0..10 {
-        (10 * second..10 * second + 10).for_each(|token| lab.operate(0, token, &call(&lab, token, 0)));
+        (10 * second..10 * second + 10)
+            .for_each(|token| lab.operate(0, token, &call(&lab, token, 0)));
         lab.live(SECOND, |_| true);
         arrived_s = arrived_s.or((credited(&lab, 3) == 1).then_some(second + 1));
     }
-    assert!((3_585..3_600).contains(&ahead_s(&lab)), "the shard's time has not gone back: {} s ahead", ahead_s(&lab));
+    assert!(
+        (3_585..3_600).contains(&ahead_s(&lab)),
+        "the shard's time has not gone back: {} s ahead",
+        ahead_s(&lab)
+    );
     assert!(lab.replica(3).cut_time_us() <= lab.now, "the other shard has not adopted it");
     ((0..100).filter(|token| is_answered(&lab, *token)).count(), arrived_s)
 }
@@ -123,7 +145,10 @@ fn after_an_hour_ahead() -> (usize, Option<u64>) {
 #[test]
 fn neither_calls_nor_money_wait_for_a_time_that_was_wrong() {
     let (calls, arrived_s) = after_an_hour_ahead();
-    assert!(calls == 100 && arrived_s.is_some_and(|seconds| seconds <= 3), "{calls} calls, {arrived_s:?}");
+    assert!(
+        calls == 100 && arrived_s.is_some_and(|seconds| seconds <= 3),
+        "{calls} calls, {arrived_s:?}"
+    );
     if ARE_BUILT_IN {
         plant(Some(Bug::TimeStandsStill));
         assert!(after_an_hour_ahead().0 < 100);
@@ -133,9 +158,10 @@ fn neither_calls_nor_money_wait_for_a_time_that_was_wrong() {
     }
 }
 
-/// The liar reports for the next cut as soon as it sees a proposal, so the others keep that report until its epoch begins.
-/// Replicas 0 and 1 make an entry final while their clocks are an hour ahead, and no cut has that time. Then the clocks are corrected, and
-/// replica 1 dies. So replica 2 can cut only with the sequencer's report, which names that entry.
+/// The liar reports for the next cut as soon as it sees a proposal, so the others keep that report
+/// until its epoch begins. Replicas 0 and 1 make an entry final while their clocks are an hour
+/// ahead, and no cut has that time. Then the clocks are corrected, and replica 1 dies. So replica 2
+/// can cut only with the sequencer's report, which names that entry.
 #[test]
 fn an_entry_from_the_future_does_not_stop_the_two_survivors_of_a_triad() {
     let mut lab = Lab::new(0);
@@ -150,7 +176,12 @@ fn an_entry_from_the_future_does_not_stop_the_two_survivors_of_a_triad() {
     restart_with(&mut lab, [0, 1], 0);
     lab.stop(1);
     lab.live(25 * SECOND, |_| true);
-    assert!(epoch(&lab, 2) > 3 && ahead_s(&lab) > 3_000, "epoch {}, {} s ahead", epoch(&lab, 2), ahead_s(&lab));
+    assert!(
+        epoch(&lab, 2) > 3 && ahead_s(&lab) > 3_000,
+        "epoch {}, {} s ahead",
+        epoch(&lab, 2),
+        ahead_s(&lab)
+    );
 }
 
 #[test]
@@ -163,7 +194,10 @@ fn a_shard_with_long_epochs_cuts_every_second_while_its_time_is_ahead() {
     let (first, time_us) = (epoch(&lab, 0), lab.replica(0).cut_time_us());
     lab.live(10 * SECOND, |_| true);
     let passed_us = lab.replica(0).cut_time_us() - time_us;
-    assert!(epoch(&lab, 0) >= first + 8 && (4 * SECOND..6 * SECOND).contains(&passed_us), "{passed_us} µs");
+    assert!(
+        epoch(&lab, 0) >= first + 8 && (4 * SECOND..6 * SECOND).contains(&passed_us),
+        "{passed_us} µs"
+    );
 }
 
 #[test]
@@ -183,7 +217,8 @@ fn an_early_report_moves_no_clock() {
     }
 }
 
-/// Whatever distance above the newest cut a liar chooses for its reports and proposals, the shard's time stays near the wall clock.
+/// Whatever distance above the newest cut a liar chooses for its reports and proposals, the shard's
+/// time stays near the wall clock.
 #[test]
 fn a_liar_cannot_drive_the_time_on() {
     const LIAR: usize = 4;
@@ -216,7 +251,8 @@ fn a_liar_cannot_drive_the_time_on() {
     }
 }
 
-/// A source beyond its fault bound certifies the last Lamport time there is. That must not end the clocks of the shard that it pays.
+/// A source beyond its fault bound certifies the last Lamport time there is. That must not end the
+/// clocks of the shard that it pays.
 #[test]
 fn another_shard_moves_no_clock_out_of_range() {
     let mut lab = Lab::new(1);
@@ -228,7 +264,8 @@ fn another_shard_moves_no_clock_out_of_range() {
         let Message::Credits(bundle) = &mut mail.message else { continue };
         let CertifiedHeader { header, signatures, .. } = &mut bundle.header;
         header.lamport = Lamport(u64::MAX);
-        let sign = |replica: u8| header.sign(ReplicaIndex(replica), &StandIn::new(3 + u64::from(replica)));
+        let sign =
+            |replica: u8| header.sign(ReplicaIndex(replica), &StandIn::new(3 + u64::from(replica)));
         *signatures = Bounded::truncated(vec![sign(0), sign(1)]);
     }
     assert!(!lab.mail.is_empty());

@@ -1,4 +1,5 @@
-//! Committees whose members are far apart: timeouts follow the round trip, and nobody can stretch them.
+//! Committees whose members are far apart: timeouts follow the round trip, and nobody can stretch
+//! them.
 
 use super::*;
 use smt_consensus::timeouts::RoundTrip;
@@ -42,7 +43,8 @@ impl Wire {
     /// Messages that leave in the same millisecond share a packet.
     fn send(&mut self, mail: Mail) {
         *self.sent.entry(mail.message.kind()).or_default() += 1;
-        self.suspicions += u64::from(matches!(&mail.message, Message::Report(report) if report.doubt));
+        self.suspicions +=
+            u64::from(matches!(&mail.message, Message::Report(report) if report.doubt));
         let (now, delay) = (self.lab.now, (self.delay_us)(mail.from, mail.to));
         let packets = self.connections.entry((mail.from, mail.to)).or_default();
         if let Some(packet) = packets.back_mut().filter(|packet| packet.sent_at == now) {
@@ -52,9 +54,12 @@ impl Wire {
         if self.random.chance(self.loss) {
             arrives_at += 2 * delay + RETRANSMIT_US;
         } else {
-            // Its acknowledgement reveals earlier losses, which are repaired a quarter of a round trip later (RFC 8985).
+            // Its acknowledgement reveals earlier losses, which are repaired a quarter of a round
+            // trip later (RFC 8985).
             let repaired_at = now + 2 * delay + delay / 2 + delay;
-            packets.iter_mut().for_each(|packet| packet.arrives_at = packet.arrives_at.min(repaired_at));
+            packets
+                .iter_mut()
+                .for_each(|packet| packet.arrives_at = packet.arrives_at.min(repaired_at));
         }
         packets.push_back(Packet { sent_at: now, arrives_at, mail: vec![mail] });
     }
@@ -63,8 +68,13 @@ impl Wire {
         std::mem::take(&mut self.lab.mail).into_iter().for_each(|mail| self.send(mail));
         self.lab.pass(MS);
         for packets in self.connections.values_mut() {
-            while let Some(packet) = packets.pop_front_if(|packet| packet.arrives_at <= self.lab.now) {
-                packet.mail.into_iter().for_each(|Mail { from, to, message }| self.lab.hand(from, to, message));
+            while let Some(packet) =
+                packets.pop_front_if(|packet| packet.arrives_at <= self.lab.now)
+            {
+                packet
+                    .mail
+                    .into_iter()
+                    .for_each(|Mail { from, to, message }| self.lab.hand(from, to, message));
             }
         }
     }
@@ -73,8 +83,9 @@ impl Wire {
         (0..us / MS).for_each(|_| self.tick());
     }
 
-    /// Sends `count` operations, one every `gap_us` and each to another gateway, and as many payments if `pays`. Returns the median times
-    /// until a payment is final and an operation answered.
+    /// Sends `count` operations, one every `gap_us` and each to another gateway, and as many
+    /// payments if `pays`. Returns the median times until a payment is final and an operation
+    /// answered.
     fn load(&mut self, count: u64, gap_us: u64, pays: bool) -> [u64; 2] {
         let (mut payments, mut operations) = (BTreeMap::new(), BTreeMap::new());
         let mut times = [Vec::new(), Vec::new()];
@@ -88,7 +99,8 @@ impl Wire {
                 operations.insert(lab.now, lab.now);
                 if pays {
                     let owner = lab.owner(0, gateway);
-                    let seq = lab.replica(gateway).ledger().account(&owner.address).unwrap().next_seq;
+                    let seq =
+                        lab.replica(gateway).ledger().account(&owner.address).unwrap().next_seq;
                     let payment = pay(&owner, seq.0, lab.owner(0, 9).address, 1);
                     lab.submit(gateway, &payment);
                     payments.insert((gateway, payment.payment.id()), lab.now);
@@ -98,8 +110,12 @@ impl Wire {
             self.tick();
             let now = self.lab.now;
             for (node, event) in self.lab.events.drain(..) {
-                let Event::Stages { stage: Stage::Final, payments: ids, .. } = event else { continue };
-                times[0].extend(ids.iter().filter_map(|(id, _)| Some(now - payments.remove(&(node, *id))?)));
+                let Event::Stages { stage: Stage::Final, payments: ids, .. } = event else {
+                    continue;
+                };
+                times[0].extend(
+                    ids.iter().filter_map(|(id, _)| Some(now - payments.remove(&(node, *id))?)),
+                );
             }
             for (_, token, answer) in self.lab.done.drain(..) {
                 answer.unwrap();
@@ -140,8 +156,11 @@ impl Wire {
 fn nine_distant_replicas_keep_their_sequencer_and_need_few_round_trips() {
     let mut wire = Wire::new(9, |_, _| 75 * MS, 10);
     wire.live(SECOND);
-    // Lone calls meet the timeouts, because nothing else becomes final meanwhile. Many operations meet the limit of open entries.
-    for (count, gap_us, pays) in [(18, 1_100 * MS, true), (45, 100 * MS, true), (300, 10 * MS, false)] {
+    // Lone calls meet the timeouts, because nothing else becomes final meanwhile. Many operations
+    // meet the limit of open entries.
+    for (count, gap_us, pays) in
+        [(18, 1_100 * MS, true), (45, 100 * MS, true), (300, 10 * MS, false)]
+    {
         let medians = wire.load(count, gap_us, pays);
         println!("a call every {gap_us} µs: payment and operation take {medians:?} µs");
         // Each needs two round trips.
@@ -153,7 +172,8 @@ fn nine_distant_replicas_keep_their_sequencer_and_need_few_round_trips() {
 /// Three replicas each in Europe, America and Asia.
 #[test]
 fn a_committee_on_three_continents_repeats_nothing_without_loss() {
-    let one_way = |from: usize, to: usize| [[2, 45, 125], [45, 2, 90], [125, 90, 2]][from % 3][to % 3] * MS;
+    let one_way =
+        |from: usize, to: usize| [[2, 45, 125], [45, 2, 90], [125, 90, 2]][from % 3][to % 3] * MS;
     let mut wire = Wire::new(9, one_way, 0);
     wire.live(2 * SECOND);
     assert_eq!([0, 1, 2].map(|node| wire.round_trip_ms(node)), [250, 180, 250]);
@@ -197,7 +217,10 @@ fn more_late_peers_than_may_lie_stretch_timeouts_only_to_a_bound() {
     let mut wire = Wire::new(3, |from, _| if from == 2 { 4 * SECOND } else { MS }, 0);
     wire.live(5 * SECOND);
     assert_eq!(wire.lab.replica(0).round_trip(), RoundTrip::MAX);
-    assert!(wire.load(1, 0, true).iter().all(|time| *time < 10 * MS), "the two near ones wait for nothing");
+    assert!(
+        wire.load(1, 0, true).iter().all(|time| *time < 10 * MS),
+        "the two near ones wait for nothing"
+    );
 }
 
 #[test]

@@ -18,7 +18,11 @@ pub(crate) fn signed(report: Report) -> Message {
 }
 
 fn proposal_in(mail: &Mail) -> Option<Proposal> {
-    if let Message::Proposal(proposal) = &mail.message { Some(proposal.as_ref().clone()) } else { None }
+    if let Message::Proposal(proposal) = &mail.message {
+        Some(proposal.as_ref().clone())
+    } else {
+        None
+    }
 }
 
 /// Runs until a proposal is on its way.
@@ -70,7 +74,14 @@ fn entry(lab: &Lab, before: LogPoint, items: Vec<Item>) -> (Message, LogPoint) {
 
 fn prepare_entry(lab: &Lab, liar: u8, point: LogPoint) -> Message {
     let (committee, replica) = (lab.replica(1).committee().digest(), ReplicaIndex(liar));
-    let vote = LogVote { committee, term: Epoch(0), point, phase: Phase::Prepare, replica, signature: UNSIGNED };
+    let vote = LogVote {
+        committee,
+        term: Epoch(0),
+        point,
+        phase: Phase::Prepare,
+        replica,
+        signature: UNSIGNED,
+    };
     Message::LogVote(Box::new(LogVote { signature: sign(replica, vote.digest()), ..vote }))
 }
 
@@ -81,21 +92,27 @@ fn prepare_cut(proposal: &Proposal, liar: u8) -> CutVote {
     CutVote { signature: sign(replica, vote.digest()), ..vote }
 }
 
-/// Replicas 0 and 1 send a report for each next cut in advance, and nothing else. The others are 20 to 150 ms apart. Returns whether `is_done`
-/// came true within 15 s.
+/// Replicas 0 and 1 send a report for each next cut in advance, and nothing else. The others are 20
+/// to 150 ms apart. Returns whether `is_done` came true within 15 s.
 fn against_quick_reports(lab: &mut Lab, is_done: impl Fn(&Lab) -> bool) -> bool {
     [0, 1].into_iter().for_each(|liar| lab.stop(liar));
     let mut wire: Vec<(u64, Mail)> = Vec::new();
     (0..3_000).any(|_| {
         lab.pass(5_000);
-        for (_, Mail { from, to, message }) in wire.extract_if(.., |(at, _)| *at <= lab.now).collect::<Vec<_>>() {
+        for (_, Mail { from, to, message }) in
+            wire.extract_if(.., |(at, _)| *at <= lab.now).collect::<Vec<_>>()
+        {
             if let (Message::Proposal(proposal), 0 | 1) = (&message, to) {
                 (2..9).for_each(|honest| lab.hand(to, honest, signed(report_after(proposal, to))));
             }
             lab.hand(from, to, message);
         }
         let delay = |mail: &Mail| {
-            if mail.to < 2 { 0 } else { 20_000 + ((mail.from + 1) * (mail.to + 1) * 7 % 11) as u64 * 13_000 }
+            if mail.to < 2 {
+                0
+            } else {
+                20_000 + ((mail.from + 1) * (mail.to + 1) * 7 % 11) as u64 * 13_000
+            }
         };
         wire.extend(lab.mail.drain(..).map(|mail| (lab.now + delay(&mail), mail)));
         is_done(lab)
@@ -129,7 +146,8 @@ fn quick_liars_do_not_keep_a_slot_contested() {
     let (payer, payee) = (lab.owner(0, 0), lab.owner(0, 1).address);
     lab.submit(2, &pay(&payer, 0, payee, 1));
     lab.submit(3, &pay(&payer, 0, payee, 2));
-    assert!(against_quick_reports(&mut lab, |lab| lab.replica(5).ledger().cut_seq(&payer.address) == Seq(1)));
+    assert!(against_quick_reports(&mut lab, |lab| lab.replica(5).ledger().cut_seq(&payer.address)
+        == Seq(1)));
 }
 
 #[test]
@@ -145,8 +163,9 @@ fn early_reports_of_liars_bring_no_more_cuts() {
     assert!(epoch(&lab, 0) <= 21, "{} cuts in 20 s", epoch(&lab, 0));
 }
 
-/// Five replicas get entry X and two get Y. Only when all suspect do the liars show the five that X is fixed, and a cut with X is prepared. After
-/// a restart of all, the two still have to be convinced of X.
+/// Five replicas get entry X and two get Y. Only when all suspect do the liars show the five that X
+/// is fixed, and a cut with X is prepared. After a restart of all, the two still have to be
+/// convinced of X.
 #[test]
 fn a_prepared_cut_outlasts_a_restart_of_all() {
     let mut lab = Lab::with(0, 9);
@@ -158,8 +177,14 @@ fn a_prepared_cut_outlasts_a_restart_of_all() {
     lab.live(300_000, |mail| mail.message.kind() != "report");
     let suspecting = stored::report(&lab.places[1].store, Epoch(1), View(0)).expect("it suspects");
     for to in 1..=5 {
-        [0, 8].into_iter().for_each(|liar| lab.hand(liar.into(), to, prepare_entry(&lab, liar, point)));
-        lab.hand(0, to, signed(Report { replica: ReplicaIndex(0), log: point, ..suspecting.clone() }));
+        [0, 8]
+            .into_iter()
+            .for_each(|liar| lab.hand(liar.into(), to, prepare_entry(&lab, liar, point)));
+        lab.hand(
+            0,
+            to,
+            signed(Report { replica: ReplicaIndex(0), log: point, ..suspecting.clone() }),
+        );
     }
     let is_prompt = |mail: &Mail| !matches!(mail.message, Message::Ask(Ask::Log(..)));
     lab.live(30_000, |mail| is_prompt(mail) && mail.to % 8 != 0);
@@ -174,7 +199,8 @@ fn a_prepared_cut_outlasts_a_restart_of_all() {
     assert_works(&mut lab, &[1, 7]);
 }
 
-/// Only the liar has seen that a value was prepared, and after a restart of all nobody has that value. Its view changes name it all the same.
+/// Only the liar has seen that a value was prepared, and after a restart of all nobody has that
+/// value. Its view changes name it all the same.
 #[test]
 fn a_liar_binds_no_proposer_to_a_lost_value() {
     let mut lab = Lab::with(0, 9);
@@ -190,7 +216,8 @@ fn a_liar_binds_no_proposer_to_a_lost_value() {
     [0, usize::from(proposer.0)].into_iter().for_each(|node| lab.stop(node));
     for (view, to) in (1..16).flat_map(|view| (2..9).map(move |to| (View(view), to))) {
         let (replica, prepared) = (ReplicaIndex(0), prepared.clone());
-        let change = ViewChange { committee, epoch: number, view, prepared, replica, signature: UNSIGNED };
+        let change =
+            ViewChange { committee, epoch: number, view, prepared, replica, signature: UNSIGNED };
         let change = ViewChange { signature: sign(replica, change.digest()), ..change };
         lab.hand(0, to, Message::ViewChange(Box::new(change), None));
     }
@@ -198,22 +225,28 @@ fn a_liar_binds_no_proposer_to_a_lost_value() {
     assert_works(&mut lab, &[2, 8]);
 }
 
-/// A lying proposer names credits that came after the honest had reported, and stamps the cut as low as those reports allow.
+/// A lying proposer names credits that came after the honest had reported, and stamps the cut as
+/// low as those reports allow.
 #[test]
 fn a_cut_is_stamped_above_the_header_of_its_credits() {
     let mut lab = Lab::with(1, 4);
     lab.live(1_500_000, |_| true);
     lab.submit(4, &pay(&lab.owner(4, 0), 0, lab.owner(0, 0).address, 5));
     lab.live(650_000, |mail| mail.to >= 4 || proposal_in(mail).is_none());
-    let mut proposal = lab.mail.iter().find_map(proposal_in).expect("the first shard has a proposal");
+    let mut proposal =
+        lab.mail.iter().find_map(proposal_in).expect("the first shard has a proposal");
     let liar = proposal.replica;
     lab.lose(|_| true);
     lab.stop(liar.0.into());
     let source = lab.places[4].id.shard;
     let CertifiedHeader { header, changes, .. } =
         stored::header(&lab.places[4].store, source, lab.replica(4).decided()).unwrap();
-    let sources =
-        Bounded::truncated(vec![SourceCount { source, count: 1, epoch: header.epoch, chain: changes.0[0].sent.chain }]);
+    let sources = Bounded::truncated(vec![SourceCount {
+        source,
+        count: 1,
+        epoch: header.epoch,
+        chain: changes.0[0].sent.chain,
+    }]);
     let mut reports = proposal.reports.to_vec();
     let own = reports.iter_mut().find(|report| report.replica == liar).unwrap();
     own.sources = sources.clone();
@@ -221,14 +254,17 @@ fn a_cut_is_stamped_above_the_header_of_its_credits() {
     proposal.value.dense.time_us = reports[0].dense.time_us + 1;
     (proposal.reports, proposal.value.consumed) = (Bounded::truncated(reports), sources);
     proposal.signature = sign(liar, proposal.digest());
-    (0..4).for_each(|to| lab.hand(liar.0.into(), to, Message::Proposal(Box::new(proposal.clone()))));
+    (0..4)
+        .for_each(|to| lab.hand(liar.0.into(), to, Message::Proposal(Box::new(proposal.clone()))));
     lab.live(3 * SECOND, |_| true);
     let cuts = (1..).map_while(|epoch| stored::decision(&lab.places[0].store, Epoch(epoch)));
-    let stamps: Vec<_> = cuts.filter(|cut| !cut.value.consumed.is_empty()).map(|cut| cut.value.dense).collect();
+    let stamps: Vec<_> =
+        cuts.filter(|cut| !cut.value.consumed.is_empty()).map(|cut| cut.value.dense).collect();
     assert!(stamps.len() == 1 && stamps[0] > header.dense, "{stamps:?}, {:?}", header.dense);
 }
 
-/// A lying gateway shows its certificate to the proposer alone, and lists the batch in its report. The others get it in time for view 0.
+/// A lying gateway shows its certificate to the proposer alone, and lists the batch in its report.
+/// The others get it in time for view 0.
 #[test]
 fn what_a_proposal_names_is_fetched_from_its_proposer() {
     const LIAR: usize = 2;
@@ -251,13 +287,15 @@ fn megabyte(lab: &Lab, key: &str) -> Vec<Item> {
     vec![Item::Operation(large); 135]
 }
 
-/// Everybody stores a large entry of a sequencer that is then replaced. One replica misses the next sequencer's entry at that position.
+/// Everybody stores a large entry of a sequencer that is then replaced. One replica misses the next
+/// sequencer's entry at that position.
 #[test]
 fn a_dropped_entry_does_not_use_up_an_answer() {
     let mut lab = Lab::with(0, 9);
     lab.stop(0);
     let never_due = Item::Deliver { epoch: Epoch(u64::MAX) };
-    let (dropped, _) = entry(&lab, LogPoint::default(), [vec![never_due], megabyte(&lab, "k")].concat());
+    let (dropped, _) =
+        entry(&lab, LogPoint::default(), [vec![never_due], megabyte(&lab, "k")].concat());
     (1..9).for_each(|to| lab.hand(0, to, dropped.clone()));
     lab.operate(2, 1, &call(&lab, 0, 0));
     let is_lost = |mail: &Mail| mail.to == 5 && mail.message.kind() == "entry";
@@ -270,7 +308,8 @@ fn a_dropped_entry_does_not_use_up_an_answer() {
     assert_works(&mut lab, &[5, 8]);
 }
 
-/// One replica holds other large entries than those that become fixed. It can replace them only from the last one downwards.
+/// One replica holds other large entries than those that become fixed. It can replace them only
+/// from the last one downwards.
 #[test]
 fn entries_that_cannot_be_taken_yet_do_not_use_up_an_answer() {
     let mut lab = Lab::with(0, 9);

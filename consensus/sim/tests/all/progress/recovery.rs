@@ -5,10 +5,15 @@ use smt_sim::lab::Mail;
 
 #[test]
 fn no_back_off_outlasts_a_bad_link() {
-    let faults: [&[&str]; 3] =
-        [&["proposal", "entry"], &["cut_vote", "log_vote"], &["report", "view_change", "operations"]];
+    let faults: [&[&str]; 3] = [
+        &["proposal", "entry"],
+        &["cut_vote", "log_vote"],
+        &["report", "view_change", "operations"],
+    ];
     for (replicas, dead) in [(3, &[1][..]), (3, &[2]), (9, &[3, 4])] {
-        for (lost, seconds) in faults.into_iter().flat_map(|lost| [10, 35, 70].map(|seconds| (lost, seconds))) {
+        for (lost, seconds) in
+            faults.into_iter().flat_map(|lost| [10, 35, 70].map(|seconds| (lost, seconds)))
+        {
             let mut lab = Lab::with(0, replicas);
             dead.iter().for_each(|node| lab.stop(*node));
             let gateway = (1..).find(|node| !dead.contains(node)).unwrap();
@@ -39,7 +44,8 @@ fn a_crash_at_the_end_of_a_long_fault_costs_one_view_at_most() {
     }
 }
 
-/// In a triad the seat that is replaced has no say. Its report must not complete the quorum that the proposer waits for.
+/// In a triad the seat that is replaced has no say. Its report must not complete the quorum that
+/// the proposer waits for.
 #[test]
 fn two_distant_replicas_replace_the_seat_between_them() {
     let mut lab = Lab::new(0);
@@ -53,7 +59,8 @@ fn two_distant_replicas_replace_the_seat_between_them() {
     assert!(!lab.replica(new).me().is_follower());
 }
 
-/// During an outage a caller's first operation expires. Its later ones can never run, and that is not the sequencer's fault.
+/// During an outage a caller's first operation expires. Its later ones can never run, and that is
+/// not the sequencer's fault.
 #[test]
 fn operations_behind_an_expired_one_raise_no_suspicion() {
     let mut lab = Lab::new(0);
@@ -74,7 +81,8 @@ fn operations_behind_an_expired_one_raise_no_suspicion() {
     assert!(is_answered(&lab, 1));
 }
 
-/// The sequencer serves one caller, and never receives the operations of another from the one replica that has them.
+/// The sequencer serves one caller, and never receives the operations of another from the one
+/// replica that has them.
 #[test]
 fn a_lasting_suspicion_brings_few_early_cuts() {
     let mut lab = Lab::new(0);

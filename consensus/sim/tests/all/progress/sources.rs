@@ -1,4 +1,5 @@
-//! A dishonest shard signs credits. The first shard is the dishonest one here, and the second one gets them.
+//! A dishonest shard signs credits. The first shard is the dishonest one here, and the second one
+//! gets them.
 
 use super::*;
 use smt_consensus::replica::Voting;
@@ -22,18 +23,23 @@ fn credit(lab: &Lab, number: u8, payee: usize, amount: u64) -> Credit {
     )
 }
 
-/// Signs a header of `epoch` over `credits`, each in a parcel of its own, and gives it to these seats of the second shard.
+/// Signs a header of `epoch` over `credits`, each in a parcel of its own, and gives it to these
+/// seats of the second shard.
 fn give(lab: &mut Lab, epoch: u64, credits: &[Credit], seats: &[usize]) {
     let (replicas, destination) = (lab.shape.replicas, lab.shape.shards[1]);
     let bundle = forge::bundle(lab, Epoch(epoch), destination, forge::one_by_one(credits));
-    seats.iter().for_each(|seat| lab.hand(0, replicas + seat, Message::Credits(Box::new(bundle.clone()))));
+    seats
+        .iter()
+        .for_each(|seat| lab.hand(0, replicas + seat, Message::Credits(Box::new(bundle.clone()))));
 }
 
 /// The balances of the second shard's first three owners at each of its replicas that runs.
 fn balances(lab: &Lab) -> Vec<[u64; 3]> {
     let replicas = lab.shape.replicas;
     let running = (replicas..2 * replicas).filter(|node| lab.places[*node].replica.is_some());
-    running.map(|node| [0, 1, 2].map(|payee| lab.balance(node, &lab.owner(replicas, payee).address))).collect()
+    running
+        .map(|node| [0, 1, 2].map(|payee| lab.balance(node, &lab.owner(replicas, payee).address)))
+        .collect()
 }
 
 #[test]
@@ -42,7 +48,8 @@ fn every_replica_executes_the_chain_that_the_cut_names() {
     for (replicas, down) in [(3, None), (4, Some(7))] {
         let mut lab = without_the_source(replicas);
         down.into_iter().for_each(|node| lab.stop(node));
-        let (first, second, later) = (credit(&lab, 1, 0, 5), credit(&lab, 2, 1, 6), credit(&lab, 3, 2, 7));
+        let (first, second, later) =
+            (credit(&lab, 1, 0, 5), credit(&lab, 2, 1, 6), credit(&lab, 3, 2, 7));
         give(&mut lab, 1, std::slice::from_ref(&first), &[0, 1]);
         give(&mut lab, 2, &[second], &[2]);
         lab.live(5 * SECOND, |_| true);
@@ -79,7 +86,10 @@ fn evidence_of_a_fork_raises_an_alarm_and_stops_only_that_source() {
     give(&mut lab, 1, &[second], &[0, 1, 2]);
     lab.submit(6, &pay(&lab.owner(6, 0), 0, lab.owner(3, 2).address, 9));
     lab.live(4 * SECOND, |_| true);
-    assert_eq!(lab.events.iter().filter(|(_, event)| matches!(event, Event::OtherForked(..))).count(), 3);
+    assert_eq!(
+        lab.events.iter().filter(|(_, event)| matches!(event, Event::OtherForked(..))).count(),
+        3
+    );
     assert_eq!(balances(&lab), [[400, 400, 409]; 3]);
 }
 
@@ -87,8 +97,12 @@ fn evidence_of_a_fork_raises_an_alarm_and_stops_only_that_source() {
 fn a_cut_takes_in_no_more_money_than_there_is() {
     let mut lab = without_the_source(3);
     // The network has 12,000, and this shard 4,000 of it.
-    let credits =
-        [credit(&lab, 1, 0, 7_999), credit(&lab, 2, 1, 1), credit(&lab, 3, 2, 1), credit(&lab, 4, 2, u64::MAX)];
+    let credits = [
+        credit(&lab, 1, 0, 7_999),
+        credit(&lab, 2, 1, 1),
+        credit(&lab, 3, 2, 1),
+        credit(&lab, 4, 2, u64::MAX),
+    ];
     give(&mut lab, 1, &credits, &[0, 1, 2]);
     lab.live(4_200_000, |_| true);
     assert_eq!((balances(&lab), epoch(&lab, 3)), (vec![[8_399, 401, 400]; 3], 4));
@@ -111,6 +125,10 @@ fn only_objects_send_replies_and_messages_without_money() {
         let forged = Credit { payer: payer.unwrap_or(plain.payer), payee: to, content, ..plain };
         give(&mut lab, 1, std::slice::from_ref(&forged), &[0, 1, 2]);
         lab.live(2 * SECOND, |_| true);
-        assert_eq!(lab.replica(3).ledger().cursor(lab.shape.shards[0]).count, u64::from(is_taken), "{forged:?}");
+        assert_eq!(
+            lab.replica(3).ledger().cursor(lab.shape.shards[0]).count,
+            u64::from(is_taken),
+            "{forged:?}"
+        );
     }
 }

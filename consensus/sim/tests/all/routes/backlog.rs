@@ -1,5 +1,5 @@
-//! A backlog of credits from the first of three shards to the second, which its replicas fetch backwards. Replicas 0 to 2 are the source's, and
-//! 3 to 5 the destination's.
+//! A backlog of credits from the first of three shards to the second, which its replicas fetch
+//! backwards. Replicas 0 to 2 are the source's, and 3 to 5 the destination's.
 
 use super::*;
 use smt_consensus::replica::Voting;
@@ -13,7 +13,8 @@ use smt_types::{Amount, Bounded, Payment, Seq};
 /// The credits that a cut takes from one source.
 const SHARE: usize = 2_000;
 
-/// The most credits of one source in a replica's memory. A cut may exceed the share by a parcel, and the parcel that is held last may begin there.
+/// The most credits of one source in a replica's memory. A cut may exceed the share by a parcel,
+/// and the parcel that is held last may begin there.
 const HELD_MAX: usize = SHARE + 2 * MAX_PARCEL_CREDITS;
 
 /// Restarts all replicas with a small share of credits, and lets their gateways fill batches.
@@ -40,7 +41,8 @@ fn consumed(lab: &Lab, node: usize) -> usize {
     lab.replica(node).ledger().cursor(lab.shape.shards[0]).count as usize
 }
 
-/// The source makes 25 headers over three stretches of credits, and then replaces its last seat. The destination hears nothing of it.
+/// The source makes 25 headers over three stretches of credits, and then replaces its last seat.
+/// The destination hears nothing of it.
 fn cut_off_backlog() -> (Trial, Vec<PaymentId>) {
     let mut trial = sparse(&shape_with(1, 3, PRICED));
     with_share(&mut trial.lab, SHARE);
@@ -49,7 +51,10 @@ fn cut_off_backlog() -> (Trial, Vec<PaymentId>) {
     let mut ids = Vec::new();
     for seq in 0..25_000 {
         let payment = Payment::new(NETWORK, patron.key, Seq(seq), payee, Amount(1));
-        let payment = keys::sign_payment(Payment { memo: Bounded::truncated(vec![7; MAX_MEMO_BYTES]), ..payment });
+        let payment = keys::sign_payment(Payment {
+            memo: Bounded::truncated(vec![7; MAX_MEMO_BYTES]),
+            ..payment
+        });
         ids.push(payment.payment.id());
         trial.pay(0, &payment);
         if ids.len() % 500 == 0 {
@@ -75,12 +80,16 @@ fn spoiled(Stretch(parcels): &Stretch) -> Vec<Stretch> {
     };
     let last = parcels.len() - 1;
     let short = [parcels[last..].to_vec(), parcels[last / 2..].to_vec(), parcels[..last].to_vec()];
-    let all = short.into_iter().chain([[&parcels[..1], &parcels[2..]].concat(), changed(0), changed(last)]);
+    let all = short.into_iter().chain([
+        [&parcels[..1], &parcels[2..]].concat(),
+        changed(0),
+        changed(last),
+    ]);
     all.map(|parcels| Stretch(Bounded::truncated(parcels))).collect()
 }
 
-/// Connects the destination again, and waits until its running replicas have credited all payments. `meddle` sees each message with parcels
-/// before it arrives.
+/// Connects the destination again, and waits until its running replicas have credited all payments.
+/// `meddle` sees each message with parcels before it arrives.
 fn drain(lab: &mut Lab, ids: &[PaymentId], mut meddle: impl FnMut(&mut Lab, &Mail)) {
     let running: Vec<usize> = (3..6).filter(|node| lab.places[*node].replica.is_some()).collect();
     let (payee, end, mut held) = (lab.owner(3, 1).address, lab.now + 60 * SECOND, 0);
@@ -88,15 +97,23 @@ fn drain(lab: &mut Lab, ids: &[PaymentId], mut meddle: impl FnMut(&mut Lab, &Mai
     while running.iter().any(|node| consumed(lab, *node) < ids.len()) {
         assert!(lab.now < end, "{} credits have arrived", consumed(lab, 3));
         lab.live(20_000, |mail| !has_parcels(mail));
-        for mail in std::mem::take(&mut lab.mail).into_iter().filter(|mail| running.contains(&mail.to)) {
+        for mail in
+            std::mem::take(&mut lab.mail).into_iter().filter(|mail| running.contains(&mail.to))
+        {
             meddle(lab, &mail);
             lab.hand(mail.from, mail.to, mail.message);
         }
-        held = running.iter().map(|node| lab.replica(*node).incoming(&payee).count()).fold(held, usize::max);
+        held = running
+            .iter()
+            .map(|node| lab.replica(*node).incoming(&payee).count())
+            .fold(held, usize::max);
     }
     assert!((SHARE..HELD_MAX).contains(&held), "{held} credits were in memory");
     for node in running {
-        assert!(credited(lab, node) == ids, "replica {node} has not credited each payment once and in order");
+        assert!(
+            credited(lab, node) == ids,
+            "replica {node} has not credited each payment once and in order"
+        );
     }
     assert_eq!(lab.broken, None);
 }
@@ -108,29 +125,40 @@ fn a_backlog_of_several_stretches_arrives_after_its_source_has_replaced_a_seat()
     drain(&mut start.copy(), &ids, |_, mail| stretches += usize::from(mail.to == 5));
     assert!(stretches >= 3, "{stretches} stretches");
 
-    // The only link left is that from the newcomer to replica 5, so replica 3 gets everything from its mate.
+    // The only link left is that from the newcomer to replica 5, so replica 3 gets everything from
+    // its mate.
     let mut thinned = start;
     [0, 4].into_iter().for_each(|node| thinned.stop(node));
     drain(&mut thinned.copy(), &ids, |_, mail| assert!(mail.to != 3 || mail.from == 5));
 
-    // Each receiver restarts once, when it has stored the first stretch and the second one is on its way.
+    // Each receiver restarts once, when it has stored the first stretch and the second one is on
+    // its way.
     let mut restarted = BTreeSet::new();
     drain(&mut thinned.copy(), &ids, |lab, mail| {
         if lab.places[mail.to].store.len(Column::Inbox) > 0 && restarted.insert(mail.to) {
-            assert_eq!(lab.replica(mail.to).incoming(&lab.owner(3, 1).address).count(), 0, "the walk has ended");
+            assert_eq!(
+                lab.replica(mail.to).incoming(&lab.owner(3, 1).address).count(),
+                0,
+                "the walk has ended"
+            );
             lab.places[mail.to].store.sync();
             lab.restart(mail.to);
         }
     });
     assert_eq!(restarted.len(), 2);
 
-    // Replica 4 lies, and is always quicker than the honest sender. Nothing of it is stored, and it is not asked for more.
+    // Replica 4 lies, and is always quicker than the honest sender. Nothing of it is stored, and it
+    // is not asked for more.
     let mut lies = 0;
     drain(&mut thinned, &ids, |lab, mail| {
         let Message::Chain(part) = &mail.message else { return };
         let rows = lab.places[mail.to].store.len(Column::Inbox);
         for parcels in spoiled(&part.parcels) {
-            lab.hand(4, mail.to, Message::Chain(Box::new(ChainPart { source: part.source, parcels })));
+            lab.hand(
+                4,
+                mail.to,
+                Message::Chain(Box::new(ChainPart { source: part.source, parcels })),
+            );
             lies += 1;
         }
         assert_eq!(lab.places[mail.to].store.len(Column::Inbox), rows);
@@ -139,18 +167,21 @@ fn a_backlog_of_several_stretches_arrives_after_its_source_has_replaced_a_seat()
     assert!(lies >= 24, "{lies} lies");
 }
 
-/// Replica 5 has a credit under a header of the source's old committee, and misses the closing header. Replica 3 refuses the old header, and
-/// reaches nobody else.
+/// Replica 5 has a credit under a header of the source's old committee, and misses the closing
+/// header. Replica 3 refuses the old header, and reaches nobody else.
 #[test]
 fn a_mate_that_has_missed_the_closing_header_still_passes_its_credits_on() {
     let mut trial = sparse(&shape(1, 3));
     trial.lab.stop(4);
     let id = pay_across(&mut trial, 0, 1);
-    live_without(&mut trial.lab, 2 * SECOND, |mail| mail.to == 3 && mail.from != 5 || is_passed_on(mail));
+    live_without(&mut trial.lab, 2 * SECOND, |mail| {
+        mail.to == 3 && mail.from != 5 || is_passed_on(mail)
+    });
     assert_eq!(trial.lab.replica(5).incoming(&trial.lab.owner(3, 1).address).count(), 1);
     let change = trial.lab.rotate(1, 100);
     trial.approve(&[change]);
-    let is_lost = |mail: &Mail| mail.from < 3 && mail.to >= 3 && shows_credits(mail) || is_passed_on(mail);
+    let is_lost =
+        |mail: &Mail| mail.from < 3 && mail.to >= 3 && shows_credits(mail) || is_passed_on(mail);
     live_without(&mut trial.lab, 6 * SECOND, is_lost);
     assert_eq!((trial.watch().seats.replaced(), consumed(&trial.lab, 5)), (1, 0));
     trial.lab.stop(0);
@@ -161,7 +192,8 @@ fn a_mate_that_has_missed_the_closing_header_still_passes_its_credits_on() {
 
 /// Whether a message carries the source's credits or header from replica 5 to replica 3.
 fn is_passed_on(mail: &Mail) -> bool {
-    let is_own = matches!(&mail.message, Message::Header(certified) if certified.header.shard.index() == 1);
+    let is_own =
+        matches!(&mail.message, Message::Header(certified) if certified.header.shard.index() == 1);
     (mail.from, mail.to) == (5, 3) && shows_credits(mail) && !is_own
 }
 
@@ -179,7 +211,8 @@ fn forged(share: usize, count: u64) -> (Lab, Vec<Credit>) {
     (lab, (0..count).map(credit).collect())
 }
 
-/// One replica gets more headers than it remembers, each with one credit. The other needs three stretches for so many parcels.
+/// One replica gets more headers than it remembers, each with one credit. The other needs three
+/// stretches for so many parcels.
 #[test]
 fn a_backlog_of_thousands_of_headers_arrives() {
     let (mut lab, credits) = forged(SHARE, 4_500);
@@ -191,13 +224,21 @@ fn a_backlog_of_thousands_of_headers_arrives() {
     drain(&mut lab, &credits.iter().map(|credit| credit.payment).collect::<Vec<_>>(), |_, _| {});
 }
 
-/// The step that stores a stretch also executes the cut that has waited for it, so the store does not show the rest of the stretch yet.
+/// The step that stores a stretch also executes the cut that has waited for it, so the store does
+/// not show the rest of the stretch yet.
 #[test]
 fn credits_that_arrive_after_their_cut_are_not_fetched_twice() {
     let (mut lab, credits) = forged(MAX_PARCEL_CREDITS, 1_000);
-    let bundle = forge::bundle(&lab, Epoch(1), lab.shape.shards[1], Parcel::pack(Channel::default(), credits).unwrap());
+    let bundle = forge::bundle(
+        &lab,
+        Epoch(1),
+        lab.shape.shards[1],
+        Parcel::pack(Channel::default(), credits).unwrap(),
+    );
     let give = |lab: &mut Lab, node| lab.hand(0, node, Message::Credits(Box::new(bundle.clone())));
-    let is_lost = |mail: &Mail| mail.to == 5 && matches!(mail.message, Message::Credits(_) | Message::Chain(_));
+    let is_lost = |mail: &Mail| {
+        mail.to == 5 && matches!(mail.message, Message::Credits(_) | Message::Chain(_))
+    };
     [3, 4].into_iter().for_each(|node| give(&mut lab, node));
     live_without(&mut lab, 1_500_000, is_lost);
     assert_eq!([3, 5].map(|node| consumed(&lab, node)), [MAX_PARCEL_CREDITS, 0]);

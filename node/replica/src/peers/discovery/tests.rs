@@ -44,8 +44,10 @@ fn view() -> Arc<NetworkView> {
 /// The swarm of a replica, with its own view of the network.
 async fn swarm(replica: u8, view: &NetworkView) -> (SwarmHandle, EventReceiver) {
     let keypair = keypair_from_seed(&mut secrets(replica).identity_seed()).unwrap();
-    let (hash, network, peer_book) = (view.genesis_hash, view.network.clone(), view.peer_book.clone());
-    let keeper = Authenticator::new(node(replica), Box::new(secrets(replica)), hash, network, peer_book);
+    let (hash, network, peer_book) =
+        (view.genesis_hash, view.network.clone(), view.peer_book.clone());
+    let keeper =
+        Authenticator::new(node(replica), Box::new(secrets(replica)), hash, network, peer_book);
     let tag = peers::tag(view.network.id, hash);
     spawn(SwarmConfig::loopback(keypair, tag, Arc::new(keeper), &[])).await.unwrap()
 }
@@ -60,7 +62,11 @@ fn address(swarm: &SwarmHandle) -> SocketAddr {
 
 /// A record of `replica` with any peer id and address.
 fn record(hash: Digest, replica: u8, peer: PeerId, sequence: u64, at: SocketAddr) -> String {
-    hex::encode(AddressRecord::new(node(replica), peer, sequence, &[at]).sign(hash, &secrets(replica)).to_bytes())
+    hex::encode(
+        AddressRecord::new(node(replica), peer, sequence, &[at])
+            .sign(hash, &secrets(replica))
+            .to_bytes(),
+    )
 }
 
 async fn until(what: &str, mut state: impl FnMut() -> bool) {
@@ -112,8 +118,11 @@ impl Stage {
                         continue;
                     }
                     let mut lines = lines.lock().unwrap();
-                    let line =
-                        if lines.len() > 1 { lines.remove(0) } else { lines.first().cloned().unwrap_or_default() };
+                    let line = if lines.len() > 1 {
+                        lines.remove(0)
+                    } else {
+                        lines.first().cloned().unwrap_or_default()
+                    };
                     reply.send(line).unwrap();
                 }
             }
@@ -175,7 +184,10 @@ async fn whatever_a_peer_answers_ends_and_nothing_false_is_kept() {
     for page in junk {
         stage.answer(std::slice::from_ref(&page));
         assert!(stage.ask().await <= 4, "{page:?}");
-        assert!(stage.view.records.page(smt_types::ShardAddress::ROOT, None).is_empty(), "{page:?}");
+        assert!(
+            stage.view.records.page(smt_types::ShardAddress::ROOT, None).is_empty(),
+            "{page:?}"
+        );
     }
     *stage.script.lock().unwrap() = vec![Bytes::from_static(b"{not json")];
     assert!(stage.ask().await <= 4);
@@ -186,7 +198,8 @@ async fn whatever_a_peer_answers_ends_and_nothing_false_is_kept() {
     assert!(!stage.search.is_finished());
 }
 
-/// Replica 1 reconnects so often that events of others are lost, and never answers. Meanwhile replica 2 arrives.
+/// Replica 1 reconnects so often that events of others are lost, and never answers. Meanwhile
+/// replica 2 arrives.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_that_comes_again_and_again_and_never_answers_holds_up_nobody() {
     let stage = Stage::new().await;
@@ -203,13 +216,17 @@ async fn one_that_comes_again_and_again_and_never_answers_holds_up_nobody() {
             }
         }
     });
-    let again = || (0..300).for_each(|_| drop(stage.contacts.send(Contact::Met(stage.liar.local_peer()))));
+    let again =
+        || (0..300).for_each(|_| drop(stage.contacts.send(Contact::Met(stage.liar.local_peer()))));
     again();
     honest.add_peer(entry(&stage.searcher));
     until("connected", || stage.searcher.connected().contains(&honest.local_peer())).await;
     again();
     until("found", || stage.view.records.of(node(2)).is_some()).await;
-    assert!(*stage.asked.lock().unwrap() <= before + 2, "one question is under way to it, and no more");
+    assert!(
+        *stage.asked.lock().unwrap() <= before + 2,
+        "one question is under way to it, and no more"
+    );
     until("kept", || stage.dir.path().join(super::super::records::FILE).exists()).await;
 }
 
@@ -244,16 +261,23 @@ async fn nobody_is_asked_who_is_no_replica() {
     assert_eq!(*stage.asked.lock().unwrap(), before);
 }
 
-/// Whether a loopback address is usable depends on the node. The records after it must count anyway.
+/// Whether a loopback address is usable depends on the node. The records after it must count
+/// anyway.
 #[test]
 fn a_record_that_is_of_no_use_here_does_not_hide_those_after_it() {
     let view = view();
     let hash = view.genesis_hash;
     let records = Records::new(hash, view.network.clone(), false);
-    let [here, far]: [SocketAddr; 2] = ["127.0.0.1:9", "10.0.0.1:9"].map(|text| text.parse().unwrap());
-    let page = [(0, here), (1, here), (2, far)].map(|(n, at)| record(hash, n, PeerId::random(), 1, at));
+    let [here, far]: [SocketAddr; 2] =
+        ["127.0.0.1:9", "10.0.0.1:9"].map(|text| text.parse().unwrap());
+    let page =
+        [(0, here), (1, here), (2, far)].map(|(n, at)| record(hash, n, PeerId::random(), 1, at));
     let mut news = Vec::new();
-    assert_eq!(take(&records, PeerId::random(), &page, &mut news), Some(node(2)), "the next page begins after it");
+    assert_eq!(
+        take(&records, PeerId::random(), &page, &mut news),
+        Some(node(2)),
+        "the next page begins after it"
+    );
     assert_eq!(news, [node(2)]);
     // A record that is invalid for all nodes ends the page.
     let other = record(Digest([9; 32]), 1, PeerId::random(), 1, far);
@@ -313,7 +337,8 @@ async fn only_when_no_bootnode_is_of_our_network_is_the_search_given_up() {
     };
     let search = discovery.spawn();
     let ours = peers::tag(view.network.id, view.genesis_hash);
-    let foreign = HandshakeError::OtherNetwork { theirs: peers::tag(view.network.id, Digest([7; 32])), ours };
+    let foreign =
+        HandshakeError::OtherNetwork { theirs: peers::tag(view.network.id, Digest([7; 32])), ours };
     for (peer, refusal) in [
         (bootnodes[0], foreign.clone()),
         (PeerId::random(), foreign.clone()),

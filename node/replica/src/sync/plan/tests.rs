@@ -1,4 +1,5 @@
-//! Tests the plan against simulated replicas: which it sends requests to, which it believes, and what it does when they disconnect.
+//! Tests the plan against simulated replicas: which it sends requests to, which it believes, and
+//! what it does when they disconnect.
 
 use super::*;
 use crate::sync::file::{Part, Writer};
@@ -11,8 +12,8 @@ use smt_ledger::snapshot::Head;
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate};
 use smt_types::header::{CertifiedHeader, LinkChanges};
 use smt_types::{
-    Bounded, CutValue, DenseTime, Digest, HandOver, Lamport, RealChecker, ReplicaIndex, SeatChange, ShardAddress,
-    Signature, Signer as _, SnapshotHeader, View,
+    Bounded, CutValue, DenseTime, Digest, HandOver, Lamport, RealChecker, ReplicaIndex, SeatChange,
+    ShardAddress, Signature, Signer as _, SnapshotHeader, View,
 };
 use std::collections::BTreeSet;
 
@@ -44,11 +45,16 @@ impl Shard {
     /// Makes the newest cut a closing one, which gives seat 2 new keys.
     fn close(&mut self) {
         let new = ReplicaSecrets::development(100 + self.header.epoch.0, node(2)).public();
-        let change = SeatChange { seat: ReplicaIndex(2), old: self.succession.newest().members()[2].ed25519, new };
+        let change = SeatChange {
+            seat: ReplicaIndex(2),
+            old: self.succession.newest().members()[2].ed25519,
+            new,
+        };
         let next = self.succession.after(&change, self.header.epoch.next().unwrap()).unwrap();
         self.header.next = next.element();
         let epoch = self.hold();
-        let CertifiedHeader { header, signatures, .. } = self.heads[&epoch].opening.certified.clone();
+        let CertifiedHeader { header, signatures, .. } =
+            self.heads[&epoch].opening.certified.clone();
         let members = Bounded::truncated(next.members().to_vec());
         self.succession.push(&HandOver { header, signatures, members }, &RealChecker).unwrap();
     }
@@ -95,7 +101,8 @@ impl Shard {
     fn hold(&mut self) -> Epoch {
         let (epoch, committee) = (self.ledger.epoch(), self.succession.newest().digest());
         let secrets = |replica| ReplicaSecrets::development(1, node(replica));
-        let signatures = [0, 1].map(|replica| self.header.sign(ReplicaIndex(replica), &secrets(replica)));
+        let signatures =
+            [0, 1].map(|replica| self.header.sign(ReplicaIndex(replica), &secrets(replica)));
         let certified = CertifiedHeader {
             header: self.header.clone(),
             changes: LinkChanges::default(),
@@ -120,16 +127,22 @@ impl Shard {
     fn answer(&self, ask: &Ask, served: Option<Epoch>) -> Answer {
         let is_served = |epoch: &Epoch| served == Some(*epoch);
         match ask {
-            Ask::Standing | Ask::Hold(_) => {
-                Answer::Standing(Standing { decided: self.ledger.epoch(), oldest: Epoch(1), held: served })
+            Ask::Standing | Ask::Hold(_) => Answer::Standing(Standing {
+                decided: self.ledger.epoch(),
+                oldest: Epoch(1),
+                held: served,
+            }),
+            Ask::Head(epoch) if is_served(epoch) => {
+                Answer::Head(Box::new(self.heads[epoch].clone()))
             }
-            Ask::Head(epoch) if is_served(epoch) => Answer::Head(Box::new(self.heads[epoch].clone())),
-            Ask::Chunk(epoch, tree, path) if is_served(epoch) => {
-                Answer::Chunk(self.held[epoch].held_chunk(*tree, &KeyPath::from_bytes(path).unwrap()).unwrap())
-            }
+            Ask::Chunk(epoch, tree, path) if is_served(epoch) => Answer::Chunk(
+                self.held[epoch].held_chunk(*tree, &KeyPath::from_bytes(path).unwrap()).unwrap(),
+            ),
             Ask::Follow(_) => {
                 let hand_overs = self.succession.hand_overs().cloned();
-                Answer::Messages(hand_overs.map(|hand_over| Message::HandOver(Box::new(hand_over))).collect())
+                Answer::Messages(
+                    hand_overs.map(|hand_over| Message::HandOver(Box::new(hand_over))).collect(),
+                )
             }
             _ => Answer::Gone,
         }
@@ -178,7 +191,9 @@ fn is_near(plan: &mut Plan<'_>, answer: impl Fn(NodeId) -> Standing) -> bool {
 #[test]
 fn who_is_near_goes_on_by_itself() {
     let mut shard = Shard::new(0);
-    for (own, decided, is_near) in [(0, 0, true), (0, 8, true), (0, 9, false), (5, 69, true), (5, 70, false)] {
+    for (own, decided, is_near) in
+        [(0, 0, true), (0, 8, true), (0, 9, false), (5, 69, true), (5, 70, false)]
+    {
         shard.run_to(decided);
         let mut plan = Plan::new(Epoch(own), false, shard.succession.clone(), &RealChecker, None);
         plan.connected(&[node(1), node(2)]);
@@ -196,15 +211,23 @@ fn who_is_near_goes_on_by_itself() {
 /// Two of nine replicas may lie.
 #[test]
 fn two_liars_of_nine_lead_nobody_astray() {
-    let committee = network_of(&Shape::new(1, 9, 1, 500).genesis()).unwrap().0.committees[0].clone();
+    let committee =
+        network_of(&Shape::new(1, 9, 1, 500).genesis()).unwrap().0.committees[0].clone();
     let peers: Vec<NodeId> = (1..9).map(node).collect();
     for (own, decided, near) in [(5, 6, true), (5, 100, false)] {
         // They claim to be far ahead, or to have all old cuts.
         for lie in [(1 << 40, 1 << 40), (own, 0)] {
-            let mut plan = Plan::new(Epoch(own), false, Succession::new(committee.clone()), &RealChecker, None);
+            let mut plan = Plan::new(
+                Epoch(own),
+                false,
+                Succession::new(committee.clone()),
+                &RealChecker,
+                None,
+            );
             plan.connected(&peers);
             let answer = |from: NodeId| {
-                let (decided, oldest) = if from.replica.0 < 3 { lie } else { (decided, decided - 64.min(decided - 1)) };
+                let (decided, oldest) =
+                    if from.replica.0 < 3 { lie } else { (decided, decided - 64.min(decided - 1)) };
                 Standing {
                     decided: Epoch(decided),
                     oldest: Epoch(oldest),
@@ -229,7 +252,8 @@ fn a_replica_that_withholds_a_part_of_its_cut_is_left_alone() {
     for lie in lies {
         let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
         plan.connected(&[node(1), node(2)]);
-        // The first claims to hold its newest cut. The second holds one when asked, since no other cut comes.
+        // The first claims to hold its newest cut. The second holds one when asked, since no other
+        // cut comes.
         let mut is_booked = false;
         let answer = |_, to, ask: &Ask| {
             is_booked |= to == node(2) && matches!(ask, Ask::Hold(_));
@@ -267,7 +291,9 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
             }
             let held = shard.heads.keys().next().copied();
             let mut answer = shard.answer(ask, held);
-            let Answer::Chunk(StateChunk { leaves: bytes, .. }) = &mut answer else { return Ok(answer) };
+            let Answer::Chunk(StateChunk { leaves: bytes, .. }) = &mut answer else {
+                return Ok(answer);
+            };
             let count = served.entry(to).or_default();
             *count += 1;
             let middle = bytes.len() / 2;
@@ -279,14 +305,22 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
         },
         |news| matches!(news, News::Complete),
     );
-    let dropped: Vec<_> =
-        news.iter().filter_map(|news| if let News::Dropped(node, _) = news { Some(*node) } else { None }).collect();
+    let dropped: Vec<_> = news
+        .iter()
+        .filter_map(|news| if let News::Dropped(node, _) = news { Some(*node) } else { None })
+        .collect();
     assert_eq!(dropped, vec![node(0)]);
-    assert!(served[&node(0)] <= ASKS_PER_PEER, "not asked again after its first answer: {served:?}");
+    assert!(
+        served[&node(0)] <= ASKS_PER_PEER,
+        "not asked again after its first answer: {served:?}"
+    );
     assert!(served[&node(1)] > 1 && served[&node(2)] > 1, "{served:?}");
     assert!(matches!(news[..2], [News::Far, News::Began]));
     let coverage = plan.coverage().unwrap();
-    assert_eq!((epoch_of(coverage).0, coverage.count(Tree::Accounts)), (22, shard.ledger.account_count()));
+    assert_eq!(
+        (epoch_of(coverage).0, coverage.count(Tree::Accounts)),
+        (22, shard.ledger.account_count())
+    );
 }
 
 #[test]
@@ -330,7 +364,12 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
     // After a crash while the state was stored, nobody has to hold it any more.
     let mut plan = Plan::new(Epoch(0), false, genesis, &checker, plan.into_coverage());
     plan.connected(&[node(1)]);
-    let (_, news) = drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, None)), |news| matches!(news, News::Complete));
+    let (_, news) = drive(
+        &mut plan,
+        0,
+        |_, _, ask| Ok(shard.answer(ask, None)),
+        |news| matches!(news, News::Complete),
+    );
     assert!(matches!(news[..], [News::Far, News::Complete]));
 }
 
@@ -342,8 +381,12 @@ fn an_old_cut_that_strangers_keep_in_use_is_taken() {
     shard.run_to(21 + FRESH_EPOCHS);
     let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
     plan.connected(&[node(1), node(2)]);
-    let (now, _) =
-        drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, Some(old))), |news| matches!(news, News::Complete));
+    let (now, _) = drive(
+        &mut plan,
+        0,
+        |_, _, ask| Ok(shard.answer(ask, Some(old))),
+        |news| matches!(news, News::Complete),
+    );
     assert!(now >= BOOKED_MAX / 2, "it tries to book a newer one first");
 }
 
@@ -369,10 +412,15 @@ fn a_replica_that_sends_valid_chunks_slowly_cannot_stall_the_fetch() {
             let due: Vec<_> = late.extract_if(.., |(at, ..)| *at <= now).collect();
             due.into_iter().any(|(_, to, ask)| {
                 let answer = shard.answer(&ask, if to == node(1) { Some(first) } else { served });
-                plan.answered(now, to, &ask, Ok(answer)).iter().any(|news| matches!(news, News::Complete))
+                plan.answered(now, to, &ask, Ok(answer))
+                    .iter()
+                    .any(|news| matches!(news, News::Complete))
             })
         });
-        assert!(is_complete && asked_slow <= 3 * ASKS_PER_PEER, "{asked_slow} requests, {served:?}");
+        assert!(
+            is_complete && asked_slow <= 3 * ASKS_PER_PEER,
+            "{asked_slow} requests, {served:?}"
+        );
     }
 }
 
@@ -388,14 +436,21 @@ fn a_state_of_an_unknown_committee_is_taken_with_its_hand_overs_and_kept_in_a_fi
     let held = shard.hold();
     let mut plan = Plan::new(Epoch(0), false, genesis, &RealChecker, None);
     plan.connected(&[node(1)]);
-    let (_, news) =
-        drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, Some(held))), |news| matches!(news, News::Complete));
+    let (_, news) = drive(
+        &mut plan,
+        0,
+        |_, _, ask| Ok(shard.answer(ask, Some(held))),
+        |news| matches!(news, News::Complete),
+    );
     assert_eq!(plan.succession(), &shard.succession);
 
     let dir = tempfile::tempdir().unwrap();
     let read = |hand_overs: &[usize]| {
-        let (file, all) = (dir.path().join("snapshot"), shard.succession.hand_overs().collect::<Vec<_>>());
-        let mut writer = Writer::begin(&file, hand_overs.iter().map(|at| all[*at]), &shard.heads[&held]).unwrap();
+        let (file, all) =
+            (dir.path().join("snapshot"), shard.succession.hand_overs().collect::<Vec<_>>());
+        let mut writer =
+            Writer::begin(&file, hand_overs.iter().map(|at| all[*at]), &shard.heads[&held])
+                .unwrap();
         for news in &news {
             if let News::Chunk(chunk) = news {
                 writer.append(&Part::Chunk(chunk.clone())).unwrap();
@@ -405,8 +460,14 @@ fn a_state_of_an_unknown_committee_is_taken_with_its_hand_overs_and_kept_in_a_fi
         ShardState::read(&file, &shard.network, &RealChecker)
     };
     let writes = read(&[0, 1]).unwrap().writes(ReplicaIndex(2), Epoch(0));
-    assert_eq!(writes.iter().filter(|write| write.column == smt_consensus::Column::HandOver).count(), 2);
-    assert!(matches!(read(&[0]), Err(ImportError::Refused { source: SnapshotError::Unknown(_), .. })));
+    assert_eq!(
+        writes.iter().filter(|write| write.column == smt_consensus::Column::HandOver).count(),
+        2
+    );
+    assert!(matches!(
+        read(&[0]),
+        Err(ImportError::Refused { source: SnapshotError::Unknown(_), .. })
+    ));
     assert!(matches!(read(&[1]), Err(ImportError::HandOver(..))));
 }
 
@@ -417,8 +478,12 @@ fn a_state_is_given_up_when_its_committee_closes() {
     let first = shard.hold();
     let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
     plan.connected(&[node(1)]);
-    let (now, _) =
-        drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, Some(first))), |news| matches!(news, News::Began));
+    let (now, _) = drive(
+        &mut plan,
+        0,
+        |_, _, ask| Ok(shard.answer(ask, Some(first))),
+        |news| matches!(news, News::Began),
+    );
     shard.run_to(22);
     shard.close();
     plan.learn(&shard.succession);

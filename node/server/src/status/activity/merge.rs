@@ -1,4 +1,5 @@
-//! Adds up what several replicas report. A faulty one can report false figures, but cannot make the sum long.
+//! Adds up what several replicas report. A faulty one can report false figures, but cannot make the
+//! sum long.
 
 use smt_api::schema::{Activity, ActivityStep, LISTED_MAX, STEP_MS};
 use smt_api::wire::Decimal;
@@ -23,7 +24,10 @@ pub(crate) fn merge(parts: Vec<Activity>, now_us: u64) -> Activity {
         all.objects.extend(part.objects);
     }
     let known = step_starts(now_us).skip_while(|start| !steps.contains_key(start));
-    let step = |start| ActivityStep { time_us: Decimal(start), ..steps.get(&start).cloned().unwrap_or_default() };
+    let step = |start| ActivityStep {
+        time_us: Decimal(start),
+        ..steps.get(&start).cloned().unwrap_or_default()
+    };
     all.series = known.map(step).collect();
     // A client may have submitted a payment to several gateways.
     let mut seen = BTreeSet::new();
@@ -41,7 +45,9 @@ fn keep_greatest<T: serde::Serialize, K: Ord>(rows: &mut Vec<T>, key: impl Fn(&T
 }
 
 fn add(sum: &mut ActivityStep, step: &ActivityStep) {
-    let total_us = |step: &ActivityStep| step.final_mean_us.map_or(0, |mean| mean.0.saturating_mul(step.timed.0));
+    let total_us = |step: &ActivityStep| {
+        step.final_mean_us.map_or(0, |mean| mean.0.saturating_mul(step.timed.0))
+    };
     let total_us = total_us(sum).saturating_add(total_us(step));
     sum.payments.0 = sum.payments.0.saturating_add(step.payments.0);
     sum.operations.0 = sum.operations.0.saturating_add(step.operations.0);
@@ -67,9 +73,17 @@ mod tests {
             final_mean_us: mean.map(Decimal),
             ..ActivityStep::default()
         };
-        let steps = [step(98, 3, Some(10)), step(98, 1, Some(50)), step(1, 1, Some(1)), step(101, u64::MAX, Some(9))];
+        let steps = [
+            step(98, 3, Some(10)),
+            step(98, 1, Some(50)),
+            step(1, 1, Some(1)),
+            step(101, u64::MAX, Some(9)),
+        ];
         let parts = steps.map(|step| Activity { series: vec![step], ..Activity::default() });
-        assert_eq!(merge(parts.into(), NOW_US).series, [step(98, 4, Some(20)), step(99, 0, None), step(100, 0, None)]);
+        assert_eq!(
+            merge(parts.into(), NOW_US).series,
+            [step(98, 4, Some(20)), step(99, 0, None), step(100, 0, None)]
+        );
     }
 
     #[test]
@@ -82,9 +96,16 @@ mod tests {
             time_us: Decimal(number.into()),
             final_us: Decimal(1),
         };
-        let long = RecentPayment { payer: "a".repeat(ROW_BYTES_MAX).as_str().into(), ..payment(200) };
+        let long =
+            RecentPayment { payer: "a".repeat(ROW_BYTES_MAX).as_str().into(), ..payment(200) };
         let early = RecentPayment { time_us: Decimal(u64::MAX), ..payment(201) };
-        let part = Activity { payments: (0..50).map(payment).chain([long, early]).collect(), ..Activity::default() };
-        assert_eq!(merge(vec![part; 2], NOW_US).payments, Vec::from_iter((31..50).rev().map(payment)));
+        let part = Activity {
+            payments: (0..50).map(payment).chain([long, early]).collect(),
+            ..Activity::default()
+        };
+        assert_eq!(
+            merge(vec![part; 2], NOW_US).payments,
+            Vec::from_iter((31..50).rev().map(payment))
+        );
     }
 }

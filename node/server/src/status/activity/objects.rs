@@ -37,8 +37,13 @@ pub(crate) fn list(node: &Node, live: &LiveObjects, now_us: u64) -> Activity {
 
 /// Objects with the number of their operations, and enough idle ones to fill a list.
 fn busiest(node: &Node, live: &LiveObjects, now_us: u64) -> Vec<(Address, u64)> {
-    let (steps, shard) = (node.handle.events.recent.operations().steps(now_us), node.handle.node().shard);
-    let idle = live.instances().take(LISTED_MAX).map(|(object, _)| object).chain([built_in(shard), registry_of(shard)]);
+    let (steps, shard) =
+        (node.handle.events.recent.operations().steps(now_us), node.handle.node().shard);
+    let idle = live
+        .instances()
+        .take(LISTED_MAX)
+        .map(|(object, _)| object)
+        .chain([built_in(shard), registry_of(shard)]);
     let mut counts: BTreeMap<Address, u64> = idle.map(|object| (object, 0)).collect();
     for (object, count) in steps.iter().flat_map(|step| step.objects.iter()) {
         let sum = counts.entry(*object).or_default();

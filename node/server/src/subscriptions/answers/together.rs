@@ -1,8 +1,10 @@
 //! Sends the answers of a [`Group`] when they all belong to one state.
 //!
-//! Watches run at their own pace, because other clients share them. When one has a new answer, the group waits for those whose keys have
-//! changed too. Usually all their answers then hold in one state. If the object changes faster than its getters run, they may never do
-//! so. The group then runs the getters itself, on one state and at its client's expense. So no watch ever waits for a group.
+//! Watches run at their own pace, because other clients share them. When one has a new answer, the
+//! group waits for those whose keys have changed too. Usually all their answers then hold in one
+//! state. If the object changes faster than its getters run, they may never do so. The group then
+//! runs the getters itself, on one state and at its client's expense. So no watch ever waits for a
+//! group.
 
 use super::{Answers, is_same, next_version};
 use crate::forwarder::Request;
@@ -19,7 +21,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// After this time a group begins anew, so that it keeps no old state in memory and outlasts a false ordinal.
+/// After this time a group begins anew, so that it keeps no old state in memory and outlasts a
+/// false ordinal.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Pause after a group has failed to run its getters.
@@ -32,20 +35,30 @@ impl Answers {
         loop {
             group.news.notified().await;
             // A member without a first answer shows nothing, so the others need not wait for it.
-            let with_run = |member: &Arc<Member>| Some((member.clone(), lock(&member.state).run.clone()?));
+            let with_run =
+                |member: &Arc<Member>| Some((member.clone(), lock(&member.state).run.clone()?));
             let runs: Vec<_> = lock(&group.members).iter().filter_map(with_run).collect();
             // A lone member only passes on an answer that its watch has paid for.
             let payer = if runs.len() > 1 { context::payer() } else { Default::default() };
-            match timeout(PATIENCE, payer.meter(Box::pin(self.send_together(group, runs, after)))).await {
+            match timeout(PATIENCE, payer.meter(Box::pin(self.send_together(group, runs, after))))
+                .await
+            {
                 Ok(Some(ordinal)) => after = ordinal,
                 _ => group.news.notify_one(),
             }
         }
     }
 
-    /// Sends the answers of one state that is not older than the ordinal `after`, and returns its ordinal. `None` asks for another try.
-    async fn send_together(&self, group: &Group, mut runs: Vec<(Arc<Member>, Arc<Run>)>, after: u64) -> Option<u64> {
-        let newest = |runs: &[(_, Arc<Run>)]| runs.iter().map(|(_, run)| run.ordinal).fold(after, u64::max);
+    /// Sends the answers of one state that is not older than the ordinal `after`, and returns its
+    /// ordinal. `None` asks for another try.
+    async fn send_together(
+        &self,
+        group: &Group,
+        mut runs: Vec<(Arc<Member>, Arc<Run>)>,
+        after: u64,
+    ) -> Option<u64> {
+        let newest =
+            |runs: &[(_, Arc<Run>)]| runs.iter().map(|(_, run)| run.ordinal).fold(after, u64::max);
         let wanted = newest(&runs);
         for (member, run) in &mut runs {
             while run.ordinal < wanted && !run.holds_at(wanted).await {
@@ -56,7 +69,8 @@ impl Answers {
             }
         }
         let (ordinal, mut own) = self.agree(&runs, newest(&runs)).await?;
-        // A watch may never see the state that the group has read, and so would not report that the answer has changed back.
+        // A watch may never see the state that the group has read, and so would not report that the
+        // answer has changed back.
         if !own.is_empty() {
             group.news.notify_one();
         }
@@ -76,7 +90,8 @@ impl Answers {
         Some(ordinal)
     }
 
-    /// Finds a state from `ordinal` on in which all answers are known. Returns its ordinal, and by index the answers that replace runs.
+    /// Finds a state from `ordinal` on in which all answers are known. Returns its ordinal, and by
+    /// index the answers that replace runs.
     async fn agree(
         &self,
         runs: &[(Arc<Member>, Arc<Run>)],
@@ -92,31 +107,41 @@ impl Answers {
                 own.retain(|index, _| stale.contains(index));
                 return Some((ordinal, own));
             }
-            // The first try runs the getters that are changing. The second runs all, so there is no third.
+            // The first try runs the getters that are changing. The second runs all, so there is no
+            // third.
             let chosen = runs.iter().enumerate().filter(|(index, (member, run))| {
                 !own.is_empty() || stale.contains(index) || member.lacks(&run.version)
             });
             let (indexes, queries): (Vec<_>, Vec<_>) =
                 chosen.map(|(index, (member, _))| (index, member.query.clone())).unzip();
             let found = self.run_getters(&queries, ordinal).await.ok();
-            let Some(found) = found.filter(|found| found.ordinal >= ordinal && found.outcomes.len() == queries.len())
+            let Some(found) = found
+                .filter(|found| found.ordinal >= ordinal && found.outcomes.len() == queries.len())
             else {
                 sleep(RETRY).await;
                 return None;
             };
-            let versions = found.outcomes.into_iter().map(|outcome| Arc::new(Version::new(outcome.map(|hex| hex.0))));
+            let versions = found
+                .outcomes
+                .into_iter()
+                .map(|outcome| Arc::new(Version::new(outcome.map(|hex| hex.0))));
             (ordinal, own) = (found.ordinal, indexes.into_iter().zip(versions).collect());
         }
     }
 
-    async fn run_getters(&self, queries: &[Arc<Query>], after: u64) -> Result<Evaluations, RpcError> {
+    async fn run_getters(
+        &self,
+        queries: &[Arc<Query>],
+        after: u64,
+    ) -> Result<Evaluations, RpcError> {
         let getter = |query: &Arc<Query>| Getter {
             method: query.method,
             arguments: HexBytes(query.arguments.clone()),
             caller: query.caller.map(|caller| caller.0),
         };
         let object = queries.first().map(|query| query.object).unwrap_or_default();
-        let getters = Getters { object: object.0, getters: queries.iter().map(getter).collect(), after };
+        let getters =
+            Getters { object: object.0, getters: queries.iter().map(getter).collect(), after };
         let shard = object.shard(self.node.level());
         if self.node.is_replica_of(shard) {
             return self.objects.evaluate_all(getters).await;
@@ -125,7 +150,8 @@ impl Answers {
     }
 }
 
-/// Charges a member for an answer. Returns the answer with a patch that fits, although the member may have skipped some of its watch's.
+/// Charges a member for an answer. Returns the answer with a patch that fits, although the member
+/// may have skipped some of its watch's.
 async fn prepare(member: &Member, version: Arc<Version>) -> Arc<Version> {
     if lock(&member.state).charge.as_ref().is_none_or(|charge| charge.bytes() < version.bytes()) {
         let charge = member.sink.hold(version.bytes());
@@ -133,7 +159,9 @@ async fn prepare(member: &Member, version: Arc<Version>) -> Arc<Version> {
     }
     let sent = lock(&member.state).sent.clone();
     match sent {
-        Some(sent) if sent.number == version.number || is_same(&sent.outcome, &version.outcome) => sent,
+        Some(sent) if sent.number == version.number || is_same(&sent.outcome, &version.outcome) => {
+            sent
+        }
         Some(sent) if version.patch.as_ref().is_none_or(|(base, _)| *base != sent.number) => {
             let patched = next_version(&member.query, Some(sent), version.outcome.clone()).await;
             Arc::new(Version { number: version.number, ..patched })

@@ -1,7 +1,7 @@
 //! Poseidon with circom's parameters, for unit tests.
 //!
-//! The constants are drawn from the Grain LFSR when a width is first used, because a table of them would take long to compile. Source:
-//! Grassi et al., "Poseidon" (2021), appendix E.
+//! The constants are drawn from the Grain LFSR when a width is first used, because a table of them
+//! would take long to compile. Source: Grassi et al., "Poseidon" (2021), appendix E.
 
 use std::iter::{repeat_with, zip};
 use std::sync::OnceLock;
@@ -21,7 +21,8 @@ const ELEMENT_BITS: usize = 254;
 pub(super) fn hash(inputs: &[Fr]) -> Fr {
     static ALL: [OnceLock<Parameters>; 12] = [const { OnceLock::new() }; 12];
     let (index, width) = (inputs.len() - 1, inputs.len() + 1);
-    let Parameters { constants, matrix } = ALL[index].get_or_init(|| Parameters::draw(width, PARTIAL_ROUNDS[index]));
+    let Parameters { constants, matrix } =
+        ALL[index].get_or_init(|| Parameters::draw(width, PARTIAL_ROUNDS[index]));
     let partial = FULL_ROUNDS / 2..FULL_ROUNDS / 2 + PARTIAL_ROUNDS[index];
     let mut state = vec![Fr::ZERO];
     state.extend_from_slice(inputs);
@@ -33,7 +34,10 @@ pub(super) fn hash(inputs: &[Fr]) -> Fr {
         for element in &mut state[..raised] {
             *element *= element.square().square();
         }
-        state = matrix.chunks(width).map(|row| zip(row, &state).map(|(a, b)| *a * b).sum::<Fr>()).collect();
+        state = matrix
+            .chunks(width)
+            .map(|row| zip(row, &state).map(|(a, b)| *a * b).sum::<Fr>())
+            .collect();
     }
     state[0]
 }
@@ -47,14 +51,18 @@ struct Parameters {
 impl Parameters {
     fn draw(width: usize, partial_rounds: usize) -> Parameters {
         let mut grain = Grain::new(width, partial_rounds);
-        // A constant that is not below the modulus is drawn again, whereas the numbers for the matrix are reduced.
+        // A constant that is not below the modulus is drawn again, whereas the numbers for the
+        // matrix are reduced.
         let count = (FULL_ROUNDS + partial_rounds) * width;
-        let constants = repeat_with(|| grain.number()).filter_map(Fr::from_bigint).take(count).collect();
-        let drawn: Vec<Fr> =
-            (0..2 * width).map(|_| Fr::from_be_bytes_mod_order(&grain.number().to_bytes_be())).collect();
+        let constants =
+            repeat_with(|| grain.number()).filter_map(Fr::from_bigint).take(count).collect();
+        let drawn: Vec<Fr> = (0..2 * width)
+            .map(|_| Fr::from_be_bytes_mod_order(&grain.number().to_bytes_be()))
+            .collect();
         let (xs, ys) = drawn.split_at(width);
         let sums = xs.iter().flat_map(|x| ys.iter().map(move |y| *x + y));
-        let matrix = sums.map(|sum| sum.inverse().expect("no sum is zero for these widths")).collect();
+        let matrix =
+            sums.map(|sum| sum.inverse().expect("no sum is zero for these widths")).collect();
         Parameters { constants, matrix }
     }
 }
@@ -64,7 +72,8 @@ struct Grain(u128);
 
 impl Grain {
     fn new(width: usize, partial_rounds: usize) -> Grain {
-        // Each pair is a value and its number of bits. The first two select a prime field and a power as the S-box.
+        // Each pair is a value and its number of bits. The first two select a prime field and a
+        // power as the S-box.
         let fields: [(usize, usize); 7] = [
             (1, 2),
             (0, 4),
@@ -97,10 +106,12 @@ impl Grain {
         bit
     }
 
-    /// Draws a number, highest bit first. Of each two bits of the register, the second is used only if the first is set.
+    /// Draws a number, highest bit first. Of each two bits of the register, the second is used only
+    /// if the first is set.
     fn number(&mut self) -> BigInt<4> {
         let pairs = repeat_with(|| (self.step(), self.step()));
-        let bits: Vec<bool> = pairs.filter_map(|(is_used, bit)| is_used.then_some(bit)).take(ELEMENT_BITS).collect();
+        let bits: Vec<bool> =
+            pairs.filter_map(|(is_used, bit)| is_used.then_some(bit)).take(ELEMENT_BITS).collect();
         BigInt::<4>::from_bits_be(&bits)
     }
 }

@@ -33,10 +33,12 @@ type Model = BTreeMap<(String, u8), Member>;
 
 fn change(random: &mut Random, table: &mut Table<Member>, model: &mut Model) {
     let (team, seat) = (random.pick(&["", "a", "a\0", "ab"]), random.byte());
-    let (due, name) = (random.maybe(|random| random.pick(&[-300, -1, 0, 5])), random.maybe(Random::text));
+    let (due, name) =
+        (random.maybe(|random| random.pick(&[-300, -1, 0, 5])), random.maybe(Random::text));
     let (key, row) = ((team.to_owned(), seat), Member { team: team.to_owned(), seat, due, name });
     assert_eq!(table.get((team, seat)).as_ref(), model.get(&key));
-    let clashes = row.name.is_some() && model.iter().any(|(other, member)| *other != key && member.name == row.name);
+    let clashes = row.name.is_some()
+        && model.iter().any(|(other, member)| *other != key && member.name == row.name);
     let (clash, exists) = (clashes.then_some("duplicate"), model.contains_key(&key));
     let (refusal, expected) = match random.below(4) {
         0 => (table.try_insert(row.clone()).err(), clash.or(exists.then_some("duplicate"))),
@@ -55,8 +57,15 @@ fn change(random: &mut Random, table: &mut Table<Member>, model: &mut Model) {
 }
 
 /// The rows for which `by` is something, by that and then by their keys.
-fn sorted<K: Ord>(model: &Model, by: impl Fn(&Member) -> Option<K>) -> impl Iterator<Item = Member> {
-    model.iter().filter_map(|(key, row)| Some(((by(row)?, key), row.clone()))).collect::<BTreeMap<_, _>>().into_values()
+fn sorted<K: Ord>(
+    model: &Model,
+    by: impl Fn(&Member) -> Option<K>,
+) -> impl Iterator<Item = Member> {
+    model
+        .iter()
+        .filter_map(|(key, row)| Some(((by(row)?, key), row.clone())))
+        .collect::<BTreeMap<_, _>>()
+        .into_values()
 }
 
 #[test]
@@ -69,11 +78,23 @@ fn indexes_agree_with_a_btree_map() {
             assert_eq!(table.len() as usize, model.len());
             check(table.range(..), model.values().cloned());
             check(table.prefix("a"), sorted(&model, |row| (row.team == "a").then_some(())));
-            check(table.by_due().range(..=0), sorted(&model, |row| row.due.filter(|due| *due <= 0)));
-            check(table.by_due().equal_to(5), sorted(&model, |row| row.due.filter(|due| *due == 5)));
-            check(table.by_seat().keys(), sorted(&model, |row| Some(row.seat)).map(|row| (row.team, row.seat)));
+            check(
+                table.by_due().range(..=0),
+                sorted(&model, |row| row.due.filter(|due| *due <= 0)),
+            );
+            check(
+                table.by_due().equal_to(5),
+                sorted(&model, |row| row.due.filter(|due| *due == 5)),
+            );
+            check(
+                table.by_seat().keys(),
+                sorted(&model, |row| Some(row.seat)).map(|row| (row.team, row.seat)),
+            );
             check(table.by_name(), sorted(&model, |row| row.name.clone()));
-            assert_eq!(table.by_name().get("").as_ref(), model.values().find(|row| row.name.as_deref() == Some("")));
+            assert_eq!(
+                table.by_name().get("").as_ref(),
+                model.values().find(|row| row.name.as_deref() == Some(""))
+            );
             for key in table.by_seat().keys() {
                 table.remove(key);
             }
@@ -92,7 +113,10 @@ fn automatic_keys_are_never_used_again() {
         assert_eq!(jobs.insert(Job::default()), Id(2));
         jobs.insert_with_key(Job { id: Id(254), ..Job::default() });
         assert_eq!(jobs.insert(Job::default()), Id(255));
-        assert_eq!((&*jobs.try_insert(Job::default()).unwrap_err().kind, jobs.len()), ("table_full", 3));
+        assert_eq!(
+            (&*jobs.try_insert(Job::default()).unwrap_err().kind, jobs.len()),
+            ("table_full", 3)
+        );
     });
 }
 
@@ -127,8 +151,10 @@ fn an_update_writes_only_the_indexes_that_change() {
 #[test]
 fn a_refused_change_leaves_the_table_as_it_was() {
     in_call(|| {
-        let (mut table, row) =
-            (old::<Table<Member>>("members"), Member { team: "a".into(), seat: 1, due: None, name: None });
+        let (mut table, row) = (
+            old::<Table<Member>>("members"),
+            Member { team: "a".into(), seat: 1, due: None, name: None },
+        );
         table.insert(row.clone());
         for (seat, length, kind) in [(2, 1, "key_changed"), (1, 300, "too_long"), (1, 0, "empty")] {
             let refused: Result<()> = table.try_update(("a", 1), |row| {
@@ -156,13 +182,20 @@ fn a_long_row_or_index_key_is_refused_by_name() {
         let mut files = old::<Table<File>>("files");
         let file = |id, title, body| File { id, title: "x".repeat(title), body: vec![0; body] };
         files.insert(file(0, 1, 65_529));
-        for (title, body, words) in [(2, 65_529, "a row of `files` has 65537"), (300, 0, "index `by_title` of `files`")]
+        for (title, body, words) in
+            [(2, 65_529, "a row of `files` has 65537"), (300, 0, "index `by_title` of `files`")]
         {
-            let updated = files.try_update(1, |row| Ok(core::mem::replace(row, file(1, title, body)).id));
-            for refusal in [updated, files.try_insert(file(0, title, body))].map(Result::unwrap_err) {
+            let updated =
+                files.try_update(1, |row| Ok(core::mem::replace(row, file(1, title, body)).id));
+            for refusal in [updated, files.try_insert(file(0, title, body))].map(Result::unwrap_err)
+            {
                 assert!(refusal.kind == "too_long" && refusal.text.contains(words), "{refusal:?}");
             }
-            assert!(files.len() == 1 && files.by_title().keys().eq([1]) && files.by_title().get("x").is_some());
+            assert!(
+                files.len() == 1
+                    && files.by_title().keys().eq([1])
+                    && files.by_title().get("x").is_some()
+            );
         }
     });
 }

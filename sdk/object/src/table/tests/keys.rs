@@ -36,7 +36,8 @@ fn with_model<K: Data + Ord + Clone>(
 ) {
     for seed in 0..20 {
         in_call(|| {
-            let (random, mut map, mut model) = (&mut Random::new(seed), old::<Map<K, u32>>("map"), BTreeMap::new());
+            let (random, mut map, mut model) =
+                (&mut Random::new(seed), old::<Map<K, u32>>("map"), BTreeMap::new());
             for step in 0..40 {
                 let (key, other) = (key(random), key(random));
                 assert_eq!(map.get(&key), model.insert(key.clone(), step));
@@ -75,7 +76,9 @@ fn every_type_of_key_has_the_order_of_a_btree_map() {
     agrees(Random::letter);
     agrees(Random::text);
     agrees(stage);
-    agrees(|random| (random.pick(&[true, false]), (), random.text(), Box::new(Id(random.integer(16) as i16))));
+    agrees(|random| {
+        (random.pick(&[true, false]), (), random.text(), Box::new(Id(random.integer(16) as i16)))
+    });
     agrees(|random| Address(core::array::from_fn(|_| random.byte())));
     agrees(|random| [random.byte(), random.byte()]);
     agrees(|random| [stage(random), stage(random)]);
@@ -83,7 +86,9 @@ fn every_type_of_key_has_the_order_of_a_btree_map() {
     agrees(|random| random.maybe(|random| random.pick(&[true, false])));
     agrees(|random| Named { name: random.text(), value: random.maybe(stage) });
     agrees::<Vec<u8>>(|random| random.many(Random::byte));
-    agrees::<Vec<VecDeque<_>>>(|random| random.many(|random| random.many(|random| random.maybe(Random::byte))));
+    agrees::<Vec<VecDeque<_>>>(|random| {
+        random.many(|random| random.many(|random| random.maybe(Random::byte)))
+    });
     agrees::<BTreeSet<_>>(|random| random.many(Random::text));
     agrees::<BTreeMap<_, _>>(|random| random.many(|random| (random.byte(), stage(random))));
 }
@@ -107,7 +112,9 @@ fn an_enum_is_a_key_only_if_its_discriminants_ascend() {
 #[test]
 fn prefixes_select_whole_parts_or_the_start_of_a_string() {
     type Parts = (u8, Vec<u8>, String);
-    let key = |random: &mut Random| (random.byte(), random.many::<_, Vec<u8>>(Random::byte), random.text());
+    let key = |random: &mut Random| {
+        (random.byte(), random.many::<_, Vec<u8>>(Random::byte), random.text())
+    };
     with_model(key, |random, map, model| {
         let those = |keep: &dyn Fn(&Parts) -> bool| {
             model.iter().filter(|(key, _)| keep(key)).cloned().collect::<Vec<_>>().into_iter()
@@ -130,16 +137,31 @@ fn literals_stand_for_the_parts_of_a_key() {
     in_call(|| {
         let mut map = old::<Map<(u8, String, i64, Vec<u8>), ()>>("map");
         map.insert(&(1, "a".into(), -2, b"xyz".into()), &());
-        assert_eq!([b"xy", b"yz"].map(|start| map.starts_with((1, "a", -2, start)).count()), [1, 0]);
+        assert_eq!(
+            [b"xy", b"yz"].map(|start| map.starts_with((1, "a", -2, start)).count()),
+            [1, 0]
+        );
     });
 }
 
 /// The command line and the explorer decode the same bytes in their tests.
 #[test]
 fn a_key_has_the_documented_bytes() {
-    let key = (-300, 24u8, "a\0".to_owned(), [9u8], None::<u8>, true, Stage::Waiting, Stage::Done(vec![1]));
+    let key = (
+        -300,
+        24u8,
+        "a\0".to_owned(),
+        [9u8],
+        None::<u8>,
+        true,
+        Stage::Waiting,
+        Stage::Done(vec![1]),
+    );
     let expected = b"\x07\x66\xfe\xd4\x98\x18\x05a\x01\x01\0\x06\x01\x09\x01\x03\x08\x81\0\x08\x82\x04\x01\x02\0\0\0";
-    assert_eq!(key::bytes_of::<(i32, _, _, _, _, _, _, _), (key::Parts<0>, key::Owned)>(&key), expected);
+    assert_eq!(
+        key::bytes_of::<(i32, _, _, _, _, _, _, _), (key::Parts<0>, key::Owned)>(&key),
+        expected
+    );
 }
 
 #[test]
@@ -152,12 +174,17 @@ fn long_keys_and_forged_cursors_stay_inside_the_query() {
         check(map.keys().range(..&long), keys[..3].iter().cloned());
         check(map.keys().range(&long..), keys[3..].iter().cloned());
         check(map.keys().starts_with(&keys[2]), keys[2..3].iter().cloned());
-        let cursors =
-            [&b""[..], b"\0", b"\x05a\0", b"\x05b", b"\x05c\0", &[255; 999]].map(|bytes| Some(bytes.to_vec()));
-        for (after, until) in cursors.iter().flat_map(|after| cursors.iter().map(move |until| (after, until))) {
+        let cursors = [&b""[..], b"\0", b"\x05a\0", b"\x05b", b"\x05c\0", &[255; 999]]
+            .map(|bytes| Some(bytes.to_vec()));
+        for (after, until) in
+            cursors.iter().flat_map(|after| cursors.iter().map(move |until| (after, until)))
+        {
             for query in [map.keys(), map.keys().rev()] {
-                let page =
-                    query.starts_with("b").page(PageRange { after: after.clone(), until: until.clone(), limit: 9 });
+                let page = query.starts_with("b").page(PageRange {
+                    after: after.clone(),
+                    until: until.clone(),
+                    limit: 9,
+                });
                 assert!(page.items.iter().all(|key| key.starts_with('b')));
             }
         }
@@ -175,7 +202,8 @@ fn pages_end_before_a_limit_does_and_lose_nothing() {
     for (step, bytes, most) in [(1, 0, 1_000), (100, 50_000, 2), (5_999, 0, 1)] {
         let (mut range, mut found) = (PageRange::first(u32::MAX), Vec::new());
         loop {
-            let query = || map().keys().filter(|key| key % step == 0).map(|key| (key, vec![0u8; bytes]));
+            let query =
+                || map().keys().filter(|key| key % step == 0).map(|key| (key, vec![0u8; bytes]));
             let page = object.get(|_| query().page(range.clone())).map(|(key, _)| key);
             assert!(page.items.len() <= most);
             found.extend(page.items);
@@ -186,5 +214,8 @@ fn pages_end_before_a_limit_does_and_lose_nothing() {
         }
         assert!(found.into_iter().eq((0..6_000).step_by(step as usize)));
     }
-    assert_eq!(object.get(|_| map().keys().page(PageRange::first(0))), Page { items: vec![], next: Some(vec![]) });
+    assert_eq!(
+        object.get(|_| map().keys().page(PageRange::first(0))),
+        Page { items: vec![], next: Some(vec![]) }
+    );
 }

@@ -1,18 +1,20 @@
 //! Products by the multiply-add of 52 bits (AVX-512 IFMA).
 //!
-//! 5 low halves below 2⁵² and twice 5 high ones below 2⁵⁰ + 2¹⁶ make a column below 2⁵⁵. 19 times another column is added.
+//! 5 low halves below 2⁵² and twice 5 high ones below 2⁵⁰ + 2¹⁶ make a column below 2⁵⁵. 19 times
+//! another column is added.
 
 use super::{Field, LIMB_MAX, reduce};
 use core::arch::x86_64::{
-    __m512i, _mm512_add_epi64, _mm512_madd52hi_epu64, _mm512_madd52lo_epu64, _mm512_setzero_si512, _mm512_slli_epi64,
+    __m512i, _mm512_add_epi64, _mm512_madd52hi_epu64, _mm512_madd52lo_epu64, _mm512_setzero_si512,
+    _mm512_slli_epi64,
 };
 
 /// The bounds of the module head.
 const _: () = {
     // What the multiplier reads.
     assert!(LIMB_MAX < 1 << 52);
-    // `mul`: column k has so many low halves as pairs of limbs make k, and twice the high halves of those that make
-    // k − 1. `square` counts the same halves otherwise.
+    // `mul`: column k has so many low halves as pairs of limbs make k, and twice the high halves of
+    // those that make k − 1. `square` counts the same halves otherwise.
     let low = (1 << 52) - 1;
     let high = ((LIMB_MAX as u128 * LIMB_MAX as u128) >> 52) as u64;
     let pairs = [1, 2, 3, 4, 5, 4, 3, 2, 1, 0];

@@ -1,13 +1,14 @@
 //! Products by the multiplier of 32 bits, for processors with AVX-512 but without IFMA.
 //!
-//! Each limb is cut into two *digits*, of 26 and of 25 bits: the radix 2^25.5 of Bernstein, "Curve25519: new Diffie-Hellman speed records",
-//! PKC 2006. Digit i has the weight 2^⌈25.5·i⌉. The product of digits i and j goes to column (i + j) mod 10. It counts twice if both are odd,
-//! since both weights were rounded up. It counts 19 times if i + j ≥ 10, since 2²⁵⁵ = 19.
+//! Each limb is cut into two *digits*, of 26 and of 25 bits: the radix 2^25.5 of Bernstein,
+//! "Curve25519: new Diffie-Hellman speed records", PKC 2006. Digit i has the weight 2^⌈25.5·i⌉. The
+//! product of digits i and j goes to column (i + j) mod 10. It counts twice if both are odd, since
+//! both weights were rounded up. It counts 19 times if i + j ≥ 10, since 2²⁵⁵ = 19.
 
 use super::{Field, LIMB_MAX, add_19_times, reduce, splat};
 use core::arch::x86_64::{
-    __m512i, _mm512_add_epi64, _mm512_and_si512, _mm512_mul_epu32, _mm512_setzero_si512, _mm512_slli_epi64,
-    _mm512_sllv_epi64, _mm512_srli_epi64,
+    __m512i, _mm512_add_epi64, _mm512_and_si512, _mm512_mul_epu32, _mm512_setzero_si512,
+    _mm512_slli_epi64, _mm512_sllv_epi64, _mm512_srli_epi64,
 };
 
 /// No factor leaves 32 bits, and no limb 60 bits before it is reduced.
@@ -35,7 +36,8 @@ const fn doublings(i: usize, j: usize) -> u64 {
     (i & j & 1) as u64
 }
 
-/// Runs `$body` for each number of a digit. The compiler does not unroll a loop over a hundred products.
+/// Runs `$body` for each number of a digit. The compiler does not unroll a loop over a hundred
+/// products.
 macro_rules! each_digit {
     (|$i:ident| $body:expr) => { each_digit!($i, $body, 0 1 2 3 4 5 6 7 8 9) };
     ($i:ident, $body:expr, $($number:literal)*) => {{ $({ let $i: usize = $number; $body; })* }};
@@ -52,10 +54,16 @@ fn digits(Field(limbs): &Field) -> [__m512i; 10] {
     digits
 }
 
-/// Adds 2^`shift` times the product of digit `i` of one element and digit `j` of another to its column.
+/// Adds 2^`shift` times the product of digit `i` of one element and digit `j` of another to its
+/// column.
 #[inline]
 #[target_feature(enable = "avx512f")]
-fn add_product(columns: &mut [__m512i; 10], (a, i): (__m512i, usize), (b, j): (__m512i, usize), shift: u64) {
+fn add_product(
+    columns: &mut [__m512i; 10],
+    (a, i): (__m512i, usize),
+    (b, j): (__m512i, usize),
+    shift: u64,
+) {
     let a = _mm512_sllv_epi64(a, splat(shift + doublings(i, j)));
     let b = if i + j >= 10 { _mm512_mul_epu32(b, splat(19)) } else { b };
     let column = &mut columns[(i + j) % 10];

@@ -1,5 +1,5 @@
-//! The field beside `ark-ff`'s, at every corner of the bounds: a carry that is lost once in 2³² elements is found here or
-//! by an attacker.
+//! The field beside `ark-ff`'s, at every corner of the bounds: a carry that is lost once in 2³²
+//! elements is found here or by an attacker.
 #![allow(unsafe_code, reason = "tests")]
 
 use super::super::available_or_skip;
@@ -49,11 +49,25 @@ impl Draws {
 }
 
 /// Corners of the lowest limb: about 0, p, 2⁵¹ and the bound.
-const FIRST: [u64; 13] =
-    [0, 1, 18, 19, 20, MASK - 19, MASK - 18, MASK - 17, MASK, MASK + 1, MASK + 20, LIMB_MAX - 1, LIMB_MAX];
+const FIRST: [u64; 13] = [
+    0,
+    1,
+    18,
+    19,
+    20,
+    MASK - 19,
+    MASK - 18,
+    MASK - 17,
+    MASK,
+    MASK + 1,
+    MASK + 20,
+    LIMB_MAX - 1,
+    LIMB_MAX,
+];
 const OTHER: [u64; 6] = [0, 1, MASK - 1, MASK, MASK + 1, LIMB_MAX];
 /// Corners of what `reduce` takes.
-const WIDE: [u64; 9] = [0, 1, MASK - 18, MASK, MASK + 1, 2 * MASK + 1, (1 << 52) - 38, WIDE_MAX - MASK, WIDE_MAX];
+const WIDE: [u64; 9] =
+    [0, 1, MASK - 18, MASK, MASK + 1, 2 * MASK + 1, (1 << 52) - 38, WIDE_MAX - MASK, WIDE_MAX];
 
 /// Every choice of a first limb and four others.
 fn corners(first: &[u64], other: &[u64]) -> Vec<Limbs> {
@@ -139,7 +153,9 @@ fn every_corner_of_the_invariant() {
     let mut draws = Draws::new(1);
     if available_or_skip() {
         for a in groups(&all) {
-            for b in [a, std::array::from_fn(|_| draws.of(&all)), std::array::from_fn(|_| draws.limbs())] {
+            for b in
+                [a, std::array::from_fn(|_| draws.of(&all)), std::array::from_fn(|_| draws.limbs())]
+            {
                 // SAFETY: the processor can, as just seen.
                 unsafe { agrees(&a, &b, draws.word() as u8) }
             }
@@ -147,7 +163,8 @@ fn every_corner_of_the_invariant() {
     }
 }
 
-/// Limbs up to 2⁶¹, which no operation makes but `reduce` and `canonical` must take: 2p − 1, 2p and 2p + 1 among them.
+/// Limbs up to 2⁶¹, which no operation makes but `reduce` and `canonical` must take: 2p − 1, 2p and
+/// 2p + 1 among them.
 #[test]
 fn every_corner_of_what_is_reduced() {
     let mut all = corners(&WIDE, &WIDE);
@@ -175,21 +192,30 @@ fn the_fullest_columns_fold() {
     }
     let pairs = [1u64, 2, 3, 4, 5, 4, 3, 2, 1];
     let base = Slow::from(1u64 << 51);
-    for (low, high) in [((1u64 << 52) - 1, (1u64 << 50) + (1 << 16)), (0, (1 << 50) + (1 << 16)), ((1 << 52) - 1, 0)] {
+    for (low, high) in [
+        ((1u64 << 52) - 1, (1u64 << 50) + (1 << 16)),
+        (0, (1 << 50) + (1 << 16)),
+        ((1 << 52) - 1, 0),
+    ] {
         let mut want = Slow::ZERO;
         for (k, pairs) in pairs.iter().enumerate() {
             let shift = base.pow([k as u64]);
-            want += shift * (Slow::from(low * pairs) + Slow::from(1u64 << 52) * Slow::from(high * pairs));
+            want += shift
+                * (Slow::from(low * pairs) + Slow::from(1u64 << 52) * Slow::from(high * pairs));
         }
         // SAFETY: the processor can, as just seen.
         unsafe {
-            let got = ifma::fold(pairs.map(|pairs| splat(low * pairs)), pairs.map(|pairs| splat(high * pairs)));
+            let got = ifma::fold(
+                pairs.map(|pairs| splat(low * pairs)),
+                pairs.map(|pairs| splat(high * pairs)),
+            );
             assert_is("fold", &got, &[want; 8]);
         }
     }
 }
 
-/// p − 40 … p + 40 and 2²⁵⁵ − 40 … 2²⁵⁵ − 1 as bytes, bit 255 set in every second lane, and x^((p − 5)/8) of them.
+/// p − 40 … p + 40 and 2²⁵⁵ − 40 … 2²⁵⁵ − 1 as bytes, bit 255 set in every second lane, and x^((p −
+/// 5)/8) of them.
 #[test]
 fn bytes_about_p_and_their_powers() {
     if !available_or_skip() {
@@ -241,7 +267,8 @@ fn long_chains() {
             for _ in 0..400 {
                 (x, y) = (x.mul(&y).sub(&x), y.add(&x).square());
                 for lane in 0..8 {
-                    (u[lane], v[lane]) = (u[lane] * v[lane] - u[lane], (v[lane] + u[lane]).square());
+                    (u[lane], v[lane]) =
+                        (u[lane] * v[lane] - u[lane], (v[lane] + u[lane]).square());
                 }
             }
             assert_is("chain", &x, &u);

@@ -1,4 +1,5 @@
-//! Points beside dalek's, in every lane another one: each pair of small-order points, opposites and doubles.
+//! Points beside dalek's, in every lane another one: each pair of small-order points, opposites and
+//! doubles.
 #![allow(unsafe_code, reason = "tests")]
 
 use super::super::available_or_skip;
@@ -19,9 +20,17 @@ fn encoding(x: Slow, y: Slow) -> [u8; 32] {
 
 /// Every small-order point; B, −B, 2B and a random point, each with every small-order part.
 fn points() -> Vec<EdwardsPoint> {
-    let scalars =
-        [Scalar::ZERO, Scalar::ONE, -Scalar::ONE, Scalar::from(2u8), Scalar::from_bytes_mod_order([0x5a; 32])];
-    scalars.iter().flat_map(|scalar| EIGHT_TORSION.map(|small| EdwardsPoint::mul_base(scalar) + small)).collect()
+    let scalars = [
+        Scalar::ZERO,
+        Scalar::ONE,
+        -Scalar::ONE,
+        Scalar::from(2u8),
+        Scalar::from_bytes_mod_order([0x5a; 32]),
+    ];
+    scalars
+        .iter()
+        .flat_map(|scalar| EIGHT_TORSION.map(|small| EdwardsPoint::mul_base(scalar) + small))
+        .collect()
 }
 
 #[target_feature(enable = "avx512f")]
@@ -50,12 +59,21 @@ fn draws_lanes(draws: &mut Draws) -> Field {
 /// Z ≠ 0, X·Y = Z·T, and the point is dalek's.
 #[target_feature(enable = "avx512f")]
 fn assert_are(got: &Extended, want: &[EdwardsPoint; 8]) {
-    let [x, y, z, t] = [got.x, got.y, got.z, got.t].map(|field| to_lanes(field.limbs()).map(|limbs| value(&limbs)));
+    let [x, y, z, t] = [got.x, got.y, got.z, got.t]
+        .map(|field| to_lanes(field.limbs()).map(|limbs| value(&limbs)));
     for lane in 0..8 {
         assert_eq!(x[lane] * y[lane], z[lane] * t[lane]);
         let inverse = z[lane].inverse().unwrap();
-        assert_eq!(encoding(x[lane] * inverse, y[lane] * inverse), want[lane].compress().0, "lane {lane}");
-        assert_eq!(got.is_neutral() >> lane & 1 == 1, want[lane] == EdwardsPoint::identity(), "lane {lane}");
+        assert_eq!(
+            encoding(x[lane] * inverse, y[lane] * inverse),
+            want[lane].compress().0,
+            "lane {lane}"
+        );
+        assert_eq!(
+            got.is_neutral() >> lane & 1 == 1,
+            want[lane] == EdwardsPoint::identity(),
+            "lane {lane}"
+        );
     }
 }
 
@@ -85,10 +103,9 @@ fn every_pair_of_points_adds() {
             let (p, q) = (pairs.map(|pair| pair.0), pairs.map(|pair| pair.1));
             let negative = draws.word() as u8;
             let sum = std::array::from_fn(|lane| p[lane] + q[lane]);
-            let signed =
-                std::array::from_fn(
-                    |lane| if negative >> lane & 1 == 1 { p[lane] - q[lane] } else { p[lane] + q[lane] },
-                );
+            let signed = std::array::from_fn(|lane| {
+                if negative >> lane & 1 == 1 { p[lane] - q[lane] } else { p[lane] + q[lane] }
+            });
             // SAFETY: the processor can, as just seen.
             unsafe {
                 let (left, right) = (extended(&p, &mut draws), extended(&q, &mut draws));
@@ -98,15 +115,17 @@ fn every_pair_of_points_adds() {
                 assert_are(&left.double(8), &p.map(|point| point * Scalar::from(256u16)));
                 // As one point for all lanes, by way of memory.
                 let stored = affine(&q).store()[3];
-                let signed =
-                    std::array::from_fn(|lane| if negative >> lane & 1 == 1 { p[lane] - q[3] } else { p[lane] + q[3] });
+                let signed = std::array::from_fn(|lane| {
+                    if negative >> lane & 1 == 1 { p[lane] - q[3] } else { p[lane] + q[3] }
+                });
                 assert_are(&left.add_affine(&Affine::splat(&stored), negative), &signed);
             }
         }
     }
 }
 
-/// Encodings as an attacker draws them: y about 0 and about p, either sign, and random ones, half of them no points.
+/// Encodings as an attacker draws them: y about 0 and about p, either sign, and random ones, half
+/// of them no points.
 fn encodings(draws: &mut Draws) -> Vec<[u8; 32]> {
     let mut all = Vec::new();
     for low in 0..=0xff {
@@ -161,7 +180,8 @@ fn decompresses_as_dalek_does() {
                     continue;
                 };
                 good += 1;
-                let [plus, minus, product] = [0, 5, 10].map(|from| value(&std::array::from_fn(|k| stored[from + k])));
+                let [plus, minus, product] =
+                    [0, 5, 10].map(|from| value(&std::array::from_fn(|k| stored[from + k])));
                 let half = Slow::from(2u64).inverse().unwrap();
                 let (x, y) = ((plus - minus) * half, (plus + minus) * half);
                 assert_eq!(encoding(x, y), want.compress().0);
@@ -189,8 +209,9 @@ fn every_permutation_of_places() {
         }
         bucket
     });
-    let coordinate =
-        |bucket: &Bucket, which: usize| -> [u64; 5] { std::array::from_fn(|k| bucket.as_flattened()[5 * which + k]) };
+    let coordinate = |bucket: &Bucket, which: usize| -> [u64; 5] {
+        std::array::from_fn(|k| bucket.as_flattened()[5 * which + k])
+    };
     let (mut order, mut counts, mut i, mut seen) = ([0, 1, 2, 3, 4, 5, 6, 7], [0; 8], 0, 0);
     // Heap's algorithm.
     while i < 8 {
@@ -198,7 +219,10 @@ fn every_permutation_of_places() {
         unsafe {
             let got = Extended::gather(&buckets, &order);
             for (which, field) in [got.x, got.y, got.z, got.t].into_iter().enumerate() {
-                assert_eq!(to_lanes(field.limbs()), order.map(|at| coordinate(&buckets[at], which)));
+                assert_eq!(
+                    to_lanes(field.limbs()),
+                    order.map(|at| coordinate(&buckets[at], which))
+                );
             }
             let mut back = [NEUTRAL; 8];
             got.scatter(&mut back, &order);
@@ -218,7 +242,8 @@ fn every_permutation_of_places() {
     assert_eq!(seen, 40_320);
 }
 
-/// Four zeros are no point, and stay what they are through every formula: they must not pass for the neutral one.
+/// Four zeros are no point, and stay what they are through every formula: they must not pass for
+/// the neutral one.
 #[test]
 fn zeros_are_not_neutral() {
     if !available_or_skip() {

@@ -1,4 +1,5 @@
-//! The bucket method beside dalek's sums: any digits, any number of terms, points that meet themselves in a bucket.
+//! The bucket method beside dalek's sums: any digits, any number of terms, points that meet
+//! themselves in a bucket.
 #![allow(unsafe_code, reason = "tests")]
 
 use super::super::field::tests::Draws;
@@ -77,9 +78,17 @@ fn sums_agree_with_dalek() {
     }
     let mut draws = Draws::new(7);
     let base = EdwardsPoint::mul_base(&Scalar::from(11u8));
-    let few = [base, -base, base + EIGHT_TORSION[1], EIGHT_TORSION[1], EIGHT_TORSION[4], EIGHT_TORSION[0]];
-    let many: Vec<EdwardsPoint> =
-        (0..60u64).map(|k| EdwardsPoint::mul_base(&Scalar::from(k)) + EIGHT_TORSION[k as usize % 8]).collect();
+    let few = [
+        base,
+        -base,
+        base + EIGHT_TORSION[1],
+        EIGHT_TORSION[1],
+        EIGHT_TORSION[4],
+        EIGHT_TORSION[0],
+    ];
+    let many: Vec<EdwardsPoint> = (0..60u64)
+        .map(|k| EdwardsPoint::mul_base(&Scalar::from(k)) + EIGHT_TORSION[k as usize % 8])
+        .collect();
     for width in [4, 8] {
         for count in 0..18 {
             for points in [few.as_slice(), &many] {
@@ -110,8 +119,8 @@ fn the_bias_carries_out_of_no_scalar() {
     }
 }
 
-/// Bytes that are no point are refused as such, in every lane and every last group: that the sum would come out wrong
-/// anyway is luck, not a check.
+/// Bytes that are no point are refused as such, in every lane and every last group: that the sum
+/// would come out wrong anyway is luck, not a check.
 #[test]
 fn no_point_is_refused_at_every_place() {
     if !available_or_skip() {
@@ -124,7 +133,10 @@ fn no_point_is_refused_at_every_place() {
         let mut encodings = vec![point; count];
         // SAFETY: the processor can, as just seen.
         let decompressed = unsafe { decompress_all(&encodings) }.unwrap();
-        assert!(decompressed.len() == count && decompressed.iter().all(|stored| *stored == decompressed[0]));
+        assert!(
+            decompressed.len() == count
+                && decompressed.iter().all(|stored| *stored == decompressed[0])
+        );
         for index in 0..count {
             encodings[index] = none;
             // SAFETY: the processor can, as just seen.

@@ -1,5 +1,5 @@
-//! Checks a history of calls of `../cells.rs` with Porcupine. It reads one JSON object for each call from standard input, and prints
-//! `linearizable`, `not linearizable` or `undecided`.
+//! Checks a history of calls of `../cells.rs` with Porcupine. It reads one JSON object for each
+//! call from standard input, and prints `linearizable`, `not linearizable` or `undecided`.
 
 use porcupine_rs::{CheckResult, Model, Operation, check_operations_timeout};
 use serde::Deserialize;
@@ -56,9 +56,15 @@ impl Model for Cells {
 
 fn main() -> Result<(), serde_json::Error> {
     let calls = serde_json::Deserializer::from_reader(std::io::stdin().lock()).into_iter::<Call>();
-    let operation =
-        |op: Call| Operation { client_id: None, call_time: op.start, return_time: op.end, op, metadata: None };
-    let history: Vec<Operation<Cells>> = calls.map(|call| call.map(operation)).collect::<Result<_, _>>()?;
+    let operation = |op: Call| Operation {
+        client_id: None,
+        call_time: op.start,
+        return_time: op.end,
+        op,
+        metadata: None,
+    };
+    let history: Vec<Operation<Cells>> =
+        calls.map(|call| call.map(operation)).collect::<Result<_, _>>()?;
     let verdict = match check_operations_timeout(&history, PATIENCE) {
         CheckResult::Ok => "linearizable",
         CheckResult::Illegal => "not linearizable",
