@@ -1,4 +1,4 @@
-"""The report, as a page of the book."""
+"""The report, in Markdown."""
 
 import datetime
 import os
@@ -63,9 +63,8 @@ class Report:
             ("faults", f"a kill, a cut or a wrong clock lasts {plan.fault_seconds(seconds)} s"),
         ]
         parts = [
-            "<!-- Written by scripts/test rehearsal. Run it again instead of editing this page. -->",
             "# Report of the rehearsal",
-            f"**A [rehearsal](rehearsal.md) of {seconds // 60} minutes {outcome}** on {datetime.date.today()}.{too_short}",
+            f"**A rehearsal of {seconds // 60} minutes {outcome}** on {datetime.date.today()}.{too_short}",
             _table(("what", "in this run"), setting),
             "## Checks",
             _table(("promise", "verdict", "seen"), [(promise, WORDS[holds], seen) for promise, holds, seen in self._verdicts]),
